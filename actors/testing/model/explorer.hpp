@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
-#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -14,17 +13,11 @@
 
 namespace troupe::testing {
 
-class Fiber;
-
 struct ExplorerOptions {
   static constexpr std::uint32_t unlimited = std::numeric_limits<std::uint32_t>::max();
   /// How often a schedule may interrupt a thread that could continue (Musuvathi and Qadeer, PLDI
   /// 2007). Unlimited: all schedules that differ, found by partial-order reduction.
   std::uint32_t preemptions_max = unlimited;
-  /// After this many schedules the exploration ends, incomplete.
-  std::uint64_t schedules_max = 5'000'000;
-  /// The longest schedule. A longer one is a failure: its threads keep each other busy.
-  std::uint32_t steps_max = 5'000;
 };
 
 /// A model checker for lock-free code. It runs a small case with every interleaving of its atomic
@@ -42,16 +35,14 @@ class Explorer {
   static constexpr std::size_t threads_max = 8;
 
   /// The threads of one run, and the check after they have ended.
-  class Case {
-   public:
-    void thread(std::string name, std::function<void()> body);
-    void at_end(std::function<void()> check);
+  struct Case {
+    void thread(std::string name, std::function<void()> body) {
+      threads.emplace_back(std::move(name), std::move(body));
+    }
+    void at_end(std::function<void()> check) { checks.push_back(std::move(check)); }
 
-   private:
-    friend class Explorer;
-    std::vector<std::string> names_;
-    std::vector<std::function<void()>> bodies_;
-    std::vector<std::function<void()>> checks_;
+    std::vector<std::pair<std::string, std::function<void()>>> threads;
+    std::vector<std::function<void()>> checks;
   };
   /// Makes a new, equal case for each run. Its functions own the data that the threads share.
   using Setup = std::function<void(Case&)>;
@@ -65,13 +56,10 @@ class Explorer {
     std::string trace;
   };
 
-  explicit Explorer(ExplorerOptions options = {});
-  ~Explorer();
-  Explorer(const Explorer&) = delete;
-  Explorer& operator=(const Explorer&) = delete;
+  explicit Explorer(ExplorerOptions options = {}) : options_(options) {}
 
   /// Runs the case until a schedule fails or all have run.
-  [[nodiscard]] Result explore(const Setup& setup);
+  [[nodiscard]] Result explore(const Setup& setup) const;
 
   // For the threads of a case.
 
@@ -90,18 +78,7 @@ class Explorer {
                      const std::function<bool()>* is_enabled = nullptr);
 
  private:
-  struct Run;
-  struct Thread;
-  struct Step;
-
-  void run_schedule(const Setup& setup, Result& result);
-  bool next_schedule();
-
   ExplorerOptions options_;
-  /// The threads. They are reused in the next schedule.
-  std::vector<std::unique_ptr<Fiber>> fibers_;
-  /// The decisions of the current schedule, and the choices that remain for each.
-  std::vector<Step> steps_;
 };
 
 /// An atomic whose operations the explorer can reorder. All of them are sequentially consistent.
@@ -141,9 +118,7 @@ class ModelAtomic {
     Explorer::before(this, true, "fetch_and");
     return std::exchange(value_, value_ & value);
   }
-  bool compare_exchange_strong(T& expected, T desired,
-                               std::memory_order = std::memory_order_seq_cst,
-                               std::memory_order = std::memory_order_seq_cst) {
+  bool compare_exchange_strong(T& expected, T desired, auto... /*orders*/) {
     Explorer::before(this, true, "compare_exchange");
     if (value_ != expected) {
       expected = value_;
@@ -153,10 +128,8 @@ class ModelAtomic {
     return true;
   }
   /// Never fails spuriously.
-  bool compare_exchange_weak(T& expected, T desired,
-                             std::memory_order success = std::memory_order_seq_cst,
-                             std::memory_order failure = std::memory_order_seq_cst) {
-    return compare_exchange_strong(expected, desired, success, failure);
+  bool compare_exchange_weak(T& expected, T desired, auto... /*orders*/) {
+    return compare_exchange_strong(expected, desired);
   }
 
   /// Waits until the value satisfies the predicate, and returns it. For cases.
@@ -210,9 +183,7 @@ class TornAtomic : public ModelAtomic<T> {
     this->store(value);
     return before;
   }
-  bool compare_exchange_strong(T& expected, T desired,
-                               std::memory_order = std::memory_order_seq_cst,
-                               std::memory_order = std::memory_order_seq_cst) {
+  bool compare_exchange_strong(T& expected, T desired, auto... /*orders*/) {
     const T found = this->load();
     if (found != expected) {
       expected = found;
@@ -221,10 +192,8 @@ class TornAtomic : public ModelAtomic<T> {
     this->store(desired);
     return true;
   }
-  bool compare_exchange_weak(T& expected, T desired,
-                             std::memory_order success = std::memory_order_seq_cst,
-                             std::memory_order failure = std::memory_order_seq_cst) {
-    return compare_exchange_strong(expected, desired, success, failure);
+  bool compare_exchange_weak(T& expected, T desired, auto... /*orders*/) {
+    return compare_exchange_strong(expected, desired);
   }
 };
 struct TornAtomics : ModelAtomics {
