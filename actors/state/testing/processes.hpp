@@ -53,38 +53,29 @@ struct Processes {
   void run_for(base::Duration time, const All&... all) {
     run_for(time, std::vector<Process*>{all.get()...});
   }
-  void run_for(base::Duration time, const std::vector<Process*>& all) {
+  void run_for(base::Duration time, std::vector<Process*> all) {
+    std::erase(all, nullptr);
+    const auto run = [this](Process* each) {
+      each->system.timers().run_due(clock.now());
+      each->store.run_until(clock.now());
+      (void)each->scheduler.run_until_idle(1'000'000);
+    };
     const base::TimePoint end = clock.now() + time;
-    for (;;) {
-      base::TimePoint next = end;
-      std::ranges::for_each(all, [this](Process* each) { run(each); });
-      std::ranges::for_each(all, [&](Process* each) { next = std::min(next, next_event(each)); });
-      if (next >= end) {
-        break;
+    base::TimePoint next;
+    do {
+      std::ranges::for_each(all, run);
+      next = end;
+      for (Process* each : all) {
+        next = std::min({next, each->system.timers().next_due(), each->store.next_event()});
       }
       clock.set(std::max(next, clock.now()));
-    }
-    clock.set(end);
-    std::ranges::for_each(all, [this](Process* each) { run(each); });
+    } while (next < end);
+    std::ranges::for_each(all, run);
   }
 
   base::Random random;
   base::ManualClock clock;
   store::testing::SimulatedDatabase database;
-
- private:
-  void run(Process* process) {
-    if (process != nullptr) {
-      process->system.timers().run_due(clock.now());
-      process->store.run_until(clock.now());
-      (void)process->scheduler.run_until_idle(1'000'000);
-    }
-  }
-  [[nodiscard]] static base::TimePoint next_event(Process* process) {
-    return process == nullptr
-               ? base::time_never
-               : std::min(process->system.timers().next_due(), process->store.next_event());
-  }
 };
 
 }  // namespace troupe::testing
