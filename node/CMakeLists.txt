@@ -150,7 +150,6 @@ endfunction()
 troupe_module(cluster_test_kit
   HEADERS testing/cluster.hpp
   SOURCES
-    testing/announced_types.cpp
     testing/cluster.cpp
     testing/fault_injector.cpp
     testing/recorder.cpp

@@ -5,20 +5,28 @@
 #include <chrono>
 #include <cstddef>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "node/testing/world.hpp"
 #include "protocol/work_protocol.hpp"
 
 namespace troupe::node::testing {
 
-/// A simulated node whose batches have no worker, so their jobs stay where they are.
+/// Simulated nodes whose batches have no worker, so their jobs stay where they are.
 class BatchFixture : public ::testing::Test {
  protected:
+  explicit BatchFixture(std::vector<std::string> nodes = {"n1"})
+      : world{1,
+              {.seeds = std::move(nodes),
+               .demo = false,
+               .shares_store = true,
+               .calendar = base::WallTime{std::chrono::years{57}}}} {}
   void SetUp() override { ASSERT_TRUE(world.start_all()); }
 
   template <class M>
   auto ask(const std::string& name, const M& message) {
-    const actors::ActorRef<actors::Protocol<M>> to{world.node("n1").find_any(name)};
+    const actors::ActorRef<actors::Protocol<M>> to{world.node(asked).find_any(name)};
     return world.finish(to.ask(message, std::chrono::seconds{30}));
   }
   template <class M>
@@ -51,11 +59,8 @@ class BatchFixture : public ::testing::Test {
     ASSERT_TRUE(table->set_fields("system/batch/damaged", base::to_wire(7)).ok());
   }
 
-  harness::World world{1,
-                       {.seeds = {"n1"},
-                        .demo = false,
-                        .shares_store = true,
-                        .calendar = base::WallTime{std::chrono::years{57}}}};
+  harness::World world;
+  std::string asked = "n1";
 };
 
 }  // namespace troupe::node::testing

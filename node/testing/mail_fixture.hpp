@@ -8,8 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "node/testing/world.hpp"
-#include "protocol/work_protocol.hpp"
+#include "node/testing/batch_fixture.hpp"
 
 namespace troupe::node::testing {
 
@@ -44,27 +43,21 @@ class Mailer : public actors::Actor {
 };
 
 /// Simulated nodes with the pools "mail" and "mail/*", whose jobs fail as they are told.
-class MailFixture : public ::testing::Test {
+class MailFixture : public BatchFixture {
  protected:
-  explicit MailFixture(std::vector<std::string> nodes = {"n1"})
-      : world{1,
-              {.seeds = std::move(nodes),
-               .demo = false,
-               .shares_store = true,
-               .calendar = base::WallTime{std::chrono::years{57}}}} {}
+  using BatchFixture::BatchFixture;
   void SetUp() override {
     world.prepare = [this](Node& node) {
       node.host<Mailer>("mail", {.workers = 4}, std::ref(server));
       node.host<Mailer>("mail/*", {.workers = 1}, std::ref(server));
     };
-    ASSERT_TRUE(world.start_all());
+    BatchFixture::SetUp();
   }
 
   template <class M>
   auto ask(const M& message, const std::string& batch = {}) {
-    const actors::ActorRef<actors::Protocol<M>> to{world.node(asked).find_any(
-        batch.empty() ? control::actor_name : control::batch_prefix + batch)};
-    return world.finish(to.ask(message, std::chrono::seconds{30}));
+    return BatchFixture::ask(batch.empty() ? control::actor_name : control::batch_prefix + batch,
+                             message);
   }
   void submit(const std::string& id, const std::vector<std::string>& errors,
               const control::BatchPlan& plan = {}, const std::string& pool = "mail") {
@@ -80,8 +73,6 @@ class MailFixture : public ::testing::Test {
   }
 
   MailServer server;
-  harness::World world;
-  std::string asked = "n1";
 };
 
 }  // namespace troupe::node::testing

@@ -4,14 +4,14 @@
 #include <cstdlib>
 #include <numeric>
 #include <ranges>
+#include <string_view>
 #include <utility>
 
 #include "actors/message/readable_types.hpp"
 #include "base/check.hpp"
 #include "base/log.hpp"
-#include "node/sleep/memory_meter.hpp"
 #include "node/node_core.hpp"
-#include "node/testing/announced_types.hpp"
+#include "node/sleep/memory_meter.hpp"
 #include "registry/cluster.hpp"
 #include "registry/member.hpp"
 #include "store/testing/simulated_store.hpp"
@@ -35,6 +35,32 @@ constexpr base::Duration jump_min = std::chrono::seconds{2};
 bool is_logging() {
   static const bool logging = std::getenv("TROUPE_LOG") != nullptr;
   return logging;
+}
+
+/// The types that a simulated node announces if its process may hold two versions of a program; see
+/// NodeParts::types.
+///
+/// A real node announces one version of a type. So the nodes of the other version send it by field
+/// name, and add its former names. Here no node can tell which version is its own: a test may ask
+/// with either through any node. So each announces a version that nobody else has, with this shape.
+std::vector<std::uint64_t> types_of_any_version(std::uint32_t own_shape) {
+  const std::vector<std::uint64_t> readable = actors::readable_types();
+  std::set<std::uint32_t> changed;
+  for (const std::uint64_t type : readable) {
+    const auto id = static_cast<std::uint32_t>(type >> 32U);
+    for (const actors::ReadableType* one : actors::readable_namesakes({.name = {}, .id = id})) {
+      if (one->type().shape() != static_cast<std::uint32_t>(type) ||
+          !one->type().former_names.empty()) {
+        one->type().visit_names([&](std::string_view name) { changed.insert(base::fnv1a(name)); });
+      }
+    }
+  }
+  std::set<std::uint64_t> types;
+  for (const std::uint64_t type : readable) {
+    const auto id = static_cast<std::uint32_t>(type >> 32U);
+    types.insert(changed.contains(id) ? std::uint64_t{id} << 32U | own_shape : type);
+  }
+  return {types.begin(), types.end()};
 }
 
 }  // namespace
@@ -355,9 +381,8 @@ void World::settle() {
     order.push_back(life.get());
   }
   if (!order.empty()) {
-    std::rotate(order.begin(),
-                order.begin() + static_cast<std::ptrdiff_t>(random_.below(order.size())),
-                order.end());
+    const auto first = static_cast<std::ptrdiff_t>(random_.below(order.size()));
+    std::ranges::rotate(order, order.begin() + first);
   }
   std::size_t rounds = 0;
   bool busy = true;
@@ -410,10 +435,7 @@ void World::step(base::TimePoint latest, bool may_jump) {
 }
 
 void World::run_for(base::Duration time) {
-  const base::TimePoint end = now() + time;
-  while (now() < end) {
-    step(end);
-  }
+  run_until([] { return false; }, time);
 }
 
 void World::skip(base::Duration time) {
@@ -512,29 +534,23 @@ void World::check_names(Life& life) {
   }
 }
 
-bool World::has_converged() {
-  return differences().empty();
-}
-
 std::string World::differences() {
-  std::vector<base::NodeId> all;
+  std::multiset<base::NodeId> all;
   for (const auto& [name, life] : lives_) {
-    all.push_back(life->node->id());
+    all.insert(life->node->id());
   }
-  std::sort(all.begin(), all.end());
   std::optional<std::uint64_t> digest;
   for (const auto& [name, life] : lives_) {
     const registry::Cluster& cluster = life->node->core().cluster();
     if (!life->node->is_ready()) {
       return name + " is not ready: " + life->node->health().reason;
     }
-    std::vector<base::NodeId> seen;
+    std::multiset<base::NodeId> seen;
     for (const registry::Member& member : cluster.members()) {
       if (registry::is_live(member)) {
-        seen.push_back(member.id);
+        seen.insert(member.id);
       }
     }
-    std::sort(seen.begin(), seen.end());
     if (seen != all) {
       std::string text = name + " sees";
       for (const base::NodeId& id : seen) {
@@ -552,15 +568,10 @@ std::string World::differences() {
 
 void World::check_ledgers() {
   for (const auto& [name, life] : lives_) {
-    const node::control::LedgerRow row = life->node->core().ledger();
-    if (!row.balanced) {
-      std::string text = name + "'s ledger: sent " + std::to_string(row.sent) + ", delivered " +
-                         std::to_string(row.delivered) + ", in flight " +
-                         std::to_string(row.in_flight);
-      for (const auto& dead : row.dead) {
-        text += ", " + dead.reason + " " + std::to_string(dead.count);
-      }
-      problem(text);
+    actors::LedgerSnapshot ledger = life->node->system().ledger();
+    ledger.in_flight += life->node->core().names().parked();
+    if (!ledger.is_balanced()) {
+      problem(name + "'s ledger: " + ledger.text());
     }
   }
 }

@@ -191,7 +191,7 @@ class World {
   /// The record of a name on a running node.
   [[nodiscard]] const registry::Record* find(const std::string& at, const std::string& name);
   /// Whether all running nodes see the same members and names.
-  [[nodiscard]] bool has_converged();
+  [[nodiscard]] bool has_converged() { return differences().empty(); }
   /// The differences between the nodes, as a text.
   [[nodiscard]] std::string differences();
   /// Checks the ledgers of all running nodes.
