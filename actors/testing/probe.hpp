@@ -79,7 +79,7 @@ class Probe {
 
  private:
   class Recorder;
-  struct Record;
+  class Inbox;
   void subscribe_any(const std::string& topic, std::uint32_t type);
   [[nodiscard]] actors::Envelope next(std::string_view type, bool has_reply, base::Duration within);
   void answer(actors::Envelope reply);
@@ -87,7 +87,7 @@ class Probe {
   TestSystem* system_;
   std::string name_;
   /// Shared with the probe's actor.
-  std::shared_ptr<Record> record_;
+  std::shared_ptr<Inbox> inbox_;
   actors::AnyRef ref_;
   actors::AnyRef named_;  ///< the same, as find() returns it
 };

@@ -122,9 +122,7 @@ bool TestSystem::advance_until(const std::function<bool()>& condition, base::Tim
 
 void TestSystem::advance(base::Duration by) {
   const base::TimePoint end = base::later(clock_.now(), by);
-  run_until_idle();
-  while (advance_to_next_timer(end)) {
-  }
+  advance_until([] { return false; }, end);
   clock_.set(end);
   run_until_idle();
 }
@@ -154,15 +152,10 @@ void TestSystem::finish() {
     fail("the actors have not stopped: " + std::to_string(system_.actor_count()) + " are left");
   }
   // Only deadlines remain: of asks without a reply, and of sends that wait for room.
-  while (system_.requests().open_count() > 0 && advance_to_next_timer(end)) {
-  }
+  advance_until([this] { return system_.requests().open_count() == 0; }, end);
   if (const std::string thrown = unexpected_->take(); !thrown.empty()) {
     fail(thrown);
   }
-  check_books();
-}
-
-void TestSystem::check_books() const {
   const actors::LedgerSnapshot ledger = system_.ledger();
   if (!ledger.is_balanced()) {
     fail("the ledger does not add up: " + ledger.text());

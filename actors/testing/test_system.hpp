@@ -149,7 +149,6 @@ class TestSystem {
   /// `end`.
   bool advance_until(const std::function<bool()>& condition, base::TimePoint end);
   void print_seed() const;
-  void check_books() const;
 
   TestSystemOptions options_;
   std::unique_ptr<detail::PostMortem> post_mortem_;

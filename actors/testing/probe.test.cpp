@@ -1,4 +1,4 @@
-#include "actors/testing/probe_inbox.hpp"
+#include "actors/testing/probe.hpp"
 
 #include <gtest/gtest.h>
 
