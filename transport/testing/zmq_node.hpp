@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <utility>
@@ -44,22 +44,16 @@ struct Node {
         transport->start({.cluster = options.cluster, .id = {name, options.incarnation}}, sink);
     EXPECT_TRUE(started.ok()) << (started.ok() ? "" : started.error().text());
     for (int i = 0; i < options.workers; ++i) {
-      workers.emplace_back([this] { work(); });
+      workers.emplace_back([this](const std::stop_token& stop) { work(stop); });
     }
   }
-  ~Node() {
-    transport->stop(0);
-    is_over = true;
-    for (std::thread& worker : workers) {
-      worker.join();
-    }
-  }
+  ~Node() { transport->stop(0); }
 
-  void work() {
+  void work(const std::stop_token& stop) {
     base::Driver& driver = *transport->driver();
     bool is_poll_due = false;
     base::Driver::is_poll_due = &is_poll_due;
-    while (!is_over) {
+    while (!stop.stop_requested()) {
       (void)driver.wait(std::chrono::milliseconds{1});
       do {
         driver.poll();
@@ -69,9 +63,7 @@ struct Node {
 
   [[nodiscard]] std::uint16_t port() const { return parse_address(transport->address())->port; }
   [[nodiscard]] bool wait_up(const std::string& id) {
-    return sink.wait([&](auto& state) {
-      return std::find(state.ups.begin(), state.ups.end(), id) != state.ups.end();
-    });
+    return sink.wait([&](auto& state) { return std::ranges::contains(state.ups, id); });
   }
   [[nodiscard]] bool wait_connected(const std::string& id, bool connected) {
     return sink.wait([&](auto& state) {
@@ -82,8 +74,7 @@ struct Node {
   const base::SteadyClock clock;
   RecordingSink sink;
   std::unique_ptr<Transport> transport;
-  std::atomic<bool> is_over{false};
-  std::vector<std::thread> workers;
+  std::vector<std::jthread> workers;
 };
 
 /// Connects two nodes. `a_id` is such as "a#1".
