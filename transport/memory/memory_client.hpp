@@ -50,9 +50,6 @@ class MemoryClient final : private MemoryProcess {
                         const Frame& /*frame*/) override {}  // nobody knows its address
   void attend() override;
   void tick() override { attend(); }
-  [[nodiscard]] bool has_channel(Channel channel) const override {
-    return channels_.contains(channel);
-  }
   [[nodiscard]] NodeChannel* find(Channel channel) const;
 
   MemoryNetwork& network_;

@@ -175,6 +175,7 @@ void MemoryNetwork::close(std::uint64_t id) {
   const auto found = connections_.find(id);
   if (found != connections_.end()) {
     found->second.closed = true;
+    found->second.is_released = true;
     found->second.back.frames.clear();
     found->second.back.unsent.clear();
     forget_if_empty(id);
@@ -449,12 +450,9 @@ void MemoryNetwork::forget_if_empty(std::uint64_t id) {
       !found->second.forward.frames.empty() || !found->second.back.frames.empty()) {
     return;
   }
-  const Connection& connection = found->second;
-  const MemoryProcess* from = processes_[connection.from].transport;
-  if (from != nullptr && from->has_channel(connection.channel)) {
-    return;  // its end has not been told yet
+  if (found->second.is_released || !is_alive(found->second.from)) {
+    connections_.erase(found);
   }
-  connections_.erase(found);
 }
 
 void MemoryNetwork::release_held() {

@@ -29,8 +29,6 @@ class MemoryProcess {
                                 const Frame& frame) = 0;
   virtual void attend() = 0;
   virtual void tick() = 0;
-  /// Whether it has opened this channel, and still uses it.
-  [[nodiscard]] virtual bool has_channel(Channel channel) const = 0;
 };
 
 struct MemoryNetworkOptions {
@@ -129,6 +127,7 @@ class MemoryNetwork {
     Channel channel = 0;
     bool accepted = false;
     bool closed = false;
+    bool is_released = false;  // `from` has closed it, or has heard of its end
     bool blocked = false;
     std::string reason;
     Pipe forward;

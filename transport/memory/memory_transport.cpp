@@ -105,7 +105,8 @@ class MemoryTransport final : public Transport, private Carrier, private MemoryP
     }
   }
   void broken(Channel channel, const std::string& reason) override {
-    if (connections_.erase(channel) > 0) {
+    if (connections_.contains(channel)) {
+      close(channel);
       engine_.channel_broken(channel, reason, clock_.now());
       attend();
     }
@@ -135,9 +136,6 @@ class MemoryTransport final : public Transport, private Carrier, private MemoryP
       engine_.attend(clock_.now());
     } while (engine_.has_more() || !doorbell_->arm());
     network_.schedule_tick(*process_, engine_.next_deadline());
-  }
-  [[nodiscard]] bool has_channel(Channel channel) const override {
-    return connections_.contains(channel);
   }
 
   MemoryNetwork& network_;
