@@ -286,7 +286,6 @@ void Cluster::begin_faults() {
 
 void Cluster::end_faults(const std::function<void()>& check) {
   faults_->end_aiming();
-  faults_->hurry_repair();
   if (!run_until([this] { return faults_->is_calm(); }, drain_time_max)) {
     fail("a drained node does not end");
   }
@@ -318,7 +317,6 @@ void Cluster::roll(std::function<void(node::Node&)> prepare, const std::function
   // As an operator does, who replaces a node only while the others are well.
   const auto calm_down = [this] {
     faults_->end_aiming();
-    faults_->hurry_repair();
     (void)run_until([this] { return faults_->is_calm(); }, drain_time_max);
     await_one_cluster("a step of roll()");
   };

@@ -38,13 +38,12 @@ struct StoredAttempts {
 
 }  // namespace
 
-void FaultInjector::begin_aiming(std::string spared) {
-  spared_ = std::move(spared);
-}
-
 void FaultInjector::end_aiming() {
   spared_.reset();
   aim_.reset();
+  if (!victim_.empty()) {
+    repair_time_ = std::min(repair_time_, world_.now());
+  }
 }
 
 void FaultInjector::on_handler(const HandlerRun& run) {
@@ -161,12 +160,6 @@ void FaultInjector::begin(Kind kind, const std::string& node, std::string_view w
   recorder_.note_fault(
       node, fmt::format("is {}{}, for {} ms", verbs.at(static_cast<std::size_t>(kind)), when,
                         time.count()));
-}
-
-void FaultInjector::hurry_repair() {
-  if (!victim_.empty()) {
-    repair_time_ = std::min(repair_time_, world_.now());
-  }
 }
 
 void FaultInjector::repair() {

@@ -25,7 +25,8 @@ class FaultInjector {
   FaultInjector(World& world, Recorder& recorder) : world_(world), recorder_(recorder) {}
 
   /// From now on, faults are aimed at the handlers of all nodes but this one.
-  void begin_aiming(std::string spared);
+  void begin_aiming(std::string spared) { spared_ = std::move(spared); }
+  /// The fault that lasts then ends as soon as it can.
   void end_aiming();
   [[nodiscard]] bool is_aiming() const { return spared_.has_value(); }
   void on_handler(const HandlerRun& run);
@@ -39,8 +40,6 @@ class FaultInjector {
   /// A fault costs an attempt of each job on its node, and of each delivery there that has a limit.
   /// A correct program must not use its attempts up.
   [[nodiscard]] bool would_cost_second_attempt(const std::string& node);
-  /// The fault that lasts ends as soon as it can.
-  void hurry_repair();
 
   /// Cuts these nodes off all others, or ends that.
   void partition(const std::vector<std::string>& some, bool is_cut);
