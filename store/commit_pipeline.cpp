@@ -59,19 +59,16 @@ void CommitPipeline::send(CommitRequests& requests) {
   }
   CommitRequests all = std::exchange(requests, {.since = requests.since});
   CommitRequests saves{.since = all.since};
-  for (std::size_t i = 0; i < all.saves.size(); ++i) {
-    CommitRequests& to = has(all.saves[i].name) ? requests : saves;
-    to.add(std::move(all.saves[i]), std::move(all.save_callbacks[i]));
+  for (StateTable::Save& each : all.saves) {
+    (has(each.name) ? requests : saves).add(std::move(each));
   }
   if (saves.size() > 0) {
     Batch& batch = batches_.emplace_back(Batch{std::move(saves), now});
     batch.finish = table_.begin_save(batch.requests.saves);
   }
   CommitRequests opens{.since = all.since};
-  for (std::size_t i = 0; i < all.opens.size(); ++i) {
-    CommitRequests& to = has(all.opens[i].name) ? requests : opens;
-    to.opens.push_back(std::move(all.opens[i]));
-    to.open_callbacks.push_back(std::move(all.open_callbacks[i]));
+  for (StateTable::Open& each : all.opens) {
+    (has(each.name) ? requests : opens).opens.push_back(std::move(each));
   }
   if (opens.size() > 0) {
     Batch& batch = batches_.emplace_back(Batch{std::move(opens), now});

@@ -12,7 +12,7 @@
 namespace troupe::store {
 
 /// Requests that go to a StateTable together: first the saves, then the queries, then the opens.
-/// Saves with the same name and epoch join. Each callback belongs to the request with its index.
+/// Saves with the same name and epoch join.
 ///
 /// Not thread-safe.
 struct CommitRequests {
@@ -22,15 +22,8 @@ struct CommitRequests {
     std::string name;  ///< it follows the saves of this name; empty: it is about many
     std::function<Answer(StateTable*)> run;  ///< without a table it has to fail
   };
-  /// Of a save, and of those that have joined it.
-  struct SaveCallbacks {
-    void operator()(const base::Result<void>& result) const;
-
-    StateStore::Callback<void> first;
-    std::vector<StateStore::Callback<void>> later{};
-  };
-
-  void add(StateTable::Save&& save, SaveCallbacks&& done);
+  
+  void add(StateTable::Save&& save);
   /// The index of the save with this name and epoch. If there is none, it will be `fresh`.
   std::size_t index_of(const StateTable::Save& save, std::size_t fresh);
   /// Later requests join these.
@@ -38,10 +31,8 @@ struct CommitRequests {
   [[nodiscard]] std::size_t size() const { return saves.size() + opens.size() + queries.size(); }
 
   std::vector<StateTable::Save> saves;
-  std::vector<SaveCallbacks> save_callbacks;
   base::NumberMap<std::size_t> save_index;  ///< by a hash of the name
   std::vector<StateTable::Open> opens;
-  std::vector<StateStore::Callback<State>> open_callbacks;
   std::vector<Query> queries;
   base::TimePoint since = base::time_never;  ///< of the oldest
 };

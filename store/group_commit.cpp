@@ -54,7 +54,14 @@ Error refused(const StateTable::Save& save) {
   return {Errc::refused, "the store of '" + save.name + "' is damaged; run 'troupe store check'"};
 }
 
-Result<State> answer_to(StateTable::Open open) {
+void call_back(const StateTable::Save& save, const Result<void>& result) {
+  save.done(result);
+  for (const auto& done : save.joined) {
+    done(result);
+  }
+}
+
+Result<State> take_answer(StateTable::Open& open) {
   if (open.is_refused) {
     return other_holder(open.name);
   }
@@ -79,27 +86,6 @@ std::vector<T> take_first(std::vector<T>& from, std::size_t count) {
 std::size_t count_unfinished(const CommitRequests& requests) {
   const auto end = std::ranges::find(requests.opens, false, &StateTable::Open::is_unfinished);
   return static_cast<std::size_t>(end - requests.opens.begin());
-}
-
-/// Among the first `count` opens, puts those for which `is_last` holds behind the others. Both keep
-/// their order. Returns how many the others are.
-template <class IsLast>
-std::size_t put_last(CommitRequests& requests, std::size_t count, IsLast is_last) {
-  CommitRequests last;
-  std::size_t others = 0;
-  for (std::size_t i = 0; i < count; ++i) {
-    if (std::invoke(is_last, requests.opens[i])) {
-      last.opens.push_back(std::move(requests.opens[i]));
-      last.open_callbacks.push_back(std::move(requests.open_callbacks[i]));
-    } else if (const std::size_t place = others++; place != i) {
-      requests.opens[place] = std::move(requests.opens[i]);
-      requests.open_callbacks[place] = std::move(requests.open_callbacks[i]);
-    }
-  }
-  const auto behind = static_cast<std::ptrdiff_t>(others);
-  std::ranges::move(last.opens, requests.opens.begin() + behind);
-  std::ranges::move(last.open_callbacks, requests.open_callbacks.begin() + behind);
-  return others;
 }
 
 /// A server may have closed an idle connection. The table then makes a new one.
@@ -134,21 +120,20 @@ GroupCommit::~GroupCommit() {
     }
     left.append(std::exchange(next_, {}));
   }
-  for (const auto& done : left.save_callbacks) {
-    done(closed());
+  for (const StateTable::Save& each : left.saves) {
+    call_back(each, closed());
   }
   for (const Requests::Query& query : left.queries) {
     query.run(nullptr)();
   }
-  for (const auto& done : left.open_callbacks) {
-    done(closed());
+  for (const StateTable::Open& each : left.opens) {
+    each.done(closed());
   }
 }
 
 void GroupCommit::open(std::string name, std::uint64_t epoch, Callback<State> done) {
   add(bit_of(name), [&](Requests& next) {
-    next.opens.push_back({.name = std::move(name), .epoch = epoch, .state = {}});
-    next.open_callbacks.push_back(std::move(done));
+    next.opens.push_back({.name = std::move(name), .epoch = epoch, .state = {}, .done = std::move(done)});
   });
 }
 
@@ -157,8 +142,7 @@ void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callb
   state.due = state.due == unsaved_due ? never_due : std::max(state.due, due_at_once);
   const bool can_wait = std::exchange(state.can_wait, false);
   const auto add_save = [&](Requests& next) {
-    next.add({.name = std::move(name), .epoch = epoch, .state = std::move(state)},
-             {std::move(done)});
+    next.add({.name = std::move(name), .epoch = epoch, .state = std::move(state), .done = std::move(done)});
   };
   add(bit_of(name), add_save, can_wait);
 }
@@ -531,10 +515,8 @@ base::Duration GroupCommit::commit() {
     // Large batches and small ones take turns. A caller that lacks room allocates with the lock.
     reserved_ = std::min(std::max(2 * requests.size(), reserved_ * 7 / 8), requests_reserved_max);
     next_.saves.reserve(reserved_);
-    next_.save_callbacks.reserve(reserved_);
     next_.save_index.reserve(reserved_);
     next_.opens.reserve(reserved_);
-    next_.open_callbacks.reserve(reserved_);
     is_woken_ = false;
     gathers_until_ = {};
     under_way_ += requests.size();
@@ -709,15 +691,14 @@ void GroupCommit::refuse_later_saves(Requests& requests) {
     return;
   }
   if (Requests later = refused_.take_saves(requests); !later.saves.empty()) {
-    answer_saves(later, later.saves.size());
+    answer_saves(std::move(later.saves));
   }
 }
 
-void GroupCommit::answer_saves(Requests& requests, std::size_t count) {
-  answers_.push_back([saves = take_first(requests.saves, count),
-                      callbacks = take_first(requests.save_callbacks, count)] {
-    for (std::size_t i = 0; i < saves.size(); ++i) {
-      callbacks[i](saves[i].is_refused ? Result<void>{refused(saves[i])} : Result<void>{});
+void GroupCommit::answer_saves(std::vector<StateTable::Save> saves) {
+  answers_.push_back([saves = std::move(saves)] {
+    for (const StateTable::Save& each : saves) {
+      call_back(each, each.is_refused ? Result<void>{refused(each)} : Result<void>{});
     }
   });
 }
@@ -729,7 +710,7 @@ void GroupCommit::confirm_saves(Requests& requests, std::size_t count) {
       refused_.note_refused(each);
     }
   }
-  answer_saves(requests, count);
+  answer_saves(take_first(requests.saves, count));
   requests.save_index = {};
   for (std::size_t i = 0; i < requests.saves.size(); ++i) {
     requests.index_of(requests.saves[i], i);
@@ -755,14 +736,14 @@ Result<void> GroupCommit::open_some(Requests& requests) {
     }
     opens_pace_.note_failure(batch.size());
     if (batch.size() == 1) {  // a bad block in its state must not keep others from starting
-      put_last(requests, requests.opens.size(),
-               [name = batch.front().name](const auto& each) { return each.name == name; });
+      const std::string name = batch.front().name;
+      std::ranges::stable_partition(requests.opens, [&](const auto& each) { return each.name != name; });
     }
     return result;
   }
-  const std::size_t answered = put_last(requests, batch.size(), &StateTable::Open::is_unfinished);
-  if (answered > 0) {
-    confirm_opens(requests, answered, began);
+  const auto unfinished = std::ranges::stable_partition(batch, std::not_fn(&StateTable::Open::is_unfinished));
+  if (unfinished.size() < batch.size()) {
+    confirm_opens(requests, batch.size() - unfinished.size(), began);
   }
   return result;
 }
@@ -775,10 +756,9 @@ void GroupCommit::confirm_opens(Requests& requests, std::size_t count, base::Tim
     damages_->note(each.name, each.damage);
     refused_.note_opened(each);
   }
-  answers_.push_back([opens = take_first(requests.opens, count),
-                      callbacks = take_first(requests.open_callbacks, count)]() mutable {
-    for (std::size_t i = 0; i < opens.size(); ++i) {
-      callbacks[i](answer_to(std::move(opens[i])));
+  answers_.push_back([opens = take_first(requests.opens, count)]() mutable {
+    for (StateTable::Open& each : opens) {
+      each.done(take_answer(each));
     }
   });
   note_pace(requests);

@@ -130,7 +130,7 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   [[nodiscard]] std::span<StateTable::Open> next_opens(Requests& requests) const;
   base::Result<void> open_some(Requests& requests);
   void refuse_later_saves(Requests& requests);
-  void answer_saves(Requests& requests, std::size_t count);
+  void answer_saves(std::vector<StateTable::Save> saves);
   void confirm_saves(Requests& requests, std::size_t count);
   void confirm_opens(Requests& requests, std::size_t count, base::TimePoint began);
   void note_commit(base::TimePoint began);

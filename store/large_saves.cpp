@@ -95,9 +95,8 @@ void LargeSaves::hold_back(CommitRequests& requests) {
     }
     return queue->has_begun ? queue->behind : queue->first;
   };
-  for (std::size_t i = 0; i < all.saves.size(); ++i) {
-    CommitRequests& target = target_of(all.saves[i].name);
-    target.add(std::move(all.saves[i]), std::move(all.save_callbacks[i]));
+  for (StateTable::Save& save : all.saves) {
+    target_of(save.name).add(std::move(save));
   }
   for (CommitRequests::Query& query : all.queries) {
     Queue* const queue = queue_of(query.name);
@@ -105,10 +104,8 @@ void LargeSaves::hold_back(CommitRequests& requests) {
     CommitRequests& target = is_next ? queue->first : target_of(query.name);
     target.queries.push_back(std::move(query));
   }
-  for (std::size_t i = 0; i < all.opens.size(); ++i) {
-    CommitRequests& target = target_of(all.opens[i].name);
-    target.opens.push_back(std::move(all.opens[i]));
-    target.open_callbacks.push_back(std::move(all.open_callbacks[i]));
+  for (StateTable::Open& open : all.opens) {
+    target_of(open.name).opens.push_back(std::move(open));
   }
   has_small_ = !requests.saves.empty();
 }

@@ -33,15 +33,11 @@ CommitRequests RefusedHolders::take_saves(CommitRequests& requests) const {
   if (std::ranges::none_of(requests.saves, is_refused)) {
     return taken;
   }
-  auto saves = std::exchange(requests.saves, {});
-  auto callbacks = std::exchange(requests.save_callbacks, {});
   requests.save_index = {};
-  for (std::size_t i = 0; i < saves.size(); ++i) {
-    StateTable::Save& save = saves[i];
+  for (StateTable::Save& save : std::exchange(requests.saves, {})) {
     save.is_refused = is_refused(save);
     save.is_damaged = save.is_refused && holders_.at(save.name).at(save.epoch);
-    CommitRequests& target = save.is_refused ? taken : requests;
-    target.add(std::move(save), std::move(callbacks[i]));
+    (save.is_refused ? taken : requests).add(std::move(save));
   }
   return taken;
 }

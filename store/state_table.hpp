@@ -32,6 +32,7 @@ class StateTable {
     bool is_refused = false;  ///< the other answer
     std::string damage{};     ///< not empty: why this one state cannot be read
     bool is_unfinished = false;  ///< it has no answer yet; see open_in_turns()
+    StateStore::Callback<State> done{};  ///< the caller's; a table leaves it alone
   };
   /// Says where a value was written ahead. Only the table understands it, and may keep a weak_ptr
   /// to learn that the save was given up.
@@ -44,6 +45,9 @@ class StateTable {
     bool is_refused = false;  ///< the answer
     Receipts ahead{};         ///< `state` has these entries too
     bool is_damaged = false;  ///< it was refused for damage, and not for another holder
+    /// The callbacks of this save, and of those that have joined it. A table leaves them alone.
+    StateStore::Callback<void> done{};
+    std::vector<StateStore::Callback<void>> joined{};
   };
   /// An entry with StateStore::value_prefix. It points into its save.
   struct Value {
