@@ -11,7 +11,7 @@ bool DueLookups::add(Names names, StateStore::Callback<Names> done) {
   return calls_.size() == 1;
 }
 
-CommitRequests::Answer DueLookups::look_up(StateTable* table, bool& has_more) {
+CommitRequests::Answer DueLookups::serve(StateTable* table, bool& has_more) {
   std::vector<Call> calls;
   Names names;
   {

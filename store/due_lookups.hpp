@@ -18,11 +18,11 @@ class DueLookups {
   /// A request ends with the call that reaches so many names.
   static constexpr std::size_t names_max = 1'000;
 
-  /// Returns true if no other call waits. Then the caller has to see to a call of look_up().
+  /// Returns true if no other call waits. Then the caller has to see to a call of serve().
   [[nodiscard]] bool add(Names names, StateStore::Callback<Names> done);
   /// Makes one request, and returns what calls back. Without a table all calls fail. If
   /// `has_more` is set, the caller has to see to another call.
-  [[nodiscard]] CommitRequests::Answer look_up(StateTable* table, bool& has_more);
+  [[nodiscard]] CommitRequests::Answer serve(StateTable* table, bool& has_more);
 
  private:
   struct Call {

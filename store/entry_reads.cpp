@@ -22,7 +22,7 @@ bool EntryReads::add(Read read) {
   return reads_.size() == 1;
 }
 
-CommitRequests::Answer EntryReads::read(StateTable* table, bool& has_more) {
+CommitRequests::Answer EntryReads::serve(StateTable* table, bool& has_more) {
   std::vector<StateStore::EntryQuery> queries;
   {
     const base::MutexLock lock{mutex_};

@@ -264,26 +264,27 @@ std::vector<EntryReads::Read> GroupCommit::take_free_reads(Requests& requests) {
   return reads;
 }
 
-void GroupCommit::gather(EntryReads::Read read) {
-  if (gathered_reads_.add(std::move(read))) {
-    read_gathered();
-  }
-}
-
-/// One request in each turn, so that its answers leave before the next ones are read.
-void GroupCommit::read_gathered() {
-  auto run = [this](StateTable* table) {
+/// One request in each turn, so that its answers leave before the next ones are read, and no other
+/// call waits for more than one.
+template <class Calls>
+void GroupCommit::serve_in_turns(Calls& calls) {
+  add_query([this, &calls](StateTable* table) {
     bool has_more = false;
-    Answer answer = gathered_reads_.read(table, has_more);
+    Answer answer = calls.serve(table, has_more);
     while (has_more && hurries_) {
-      answers_.push_back(std::exchange(answer, gathered_reads_.read(table, has_more)));
+      answers_.push_back(std::exchange(answer, calls.serve(table, has_more)));
     }
     if (has_more) {
-      read_gathered();
+      serve_in_turns(calls);
     }
     return answer;
-  };
-  add(0, [&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
+  });
+}
+
+void GroupCommit::gather(EntryReads::Read read) {
+  if (gathered_reads_.add(std::move(read))) {
+    serve_in_turns(gathered_reads_);
+  }
 }
 
 void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
@@ -331,21 +332,8 @@ void GroupCommit::keep_due_at_once(std::vector<std::string> names,
   if (reader_ != nullptr) {
     reader_->keep_due_at_once(std::move(names), std::move(done));
   } else if (due_lookups_.add(std::move(names), std::move(done))) {
-    look_up_dues();
+    serve_in_turns(due_lookups_);
   }
-}
-
-/// One request in each turn, so that no other call waits for more than one.
-void GroupCommit::look_up_dues() {
-  auto run = [this](StateTable* table) {
-    bool has_more = false;
-    Answer answer = due_lookups_.look_up(table, has_more);
-    if (has_more) {
-      look_up_dues();
-    }
-    return answer;
-  };
-  add(0, [&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
 }
 
 void GroupCommit::sum_marks(const Callback<base::MarkSums>& done) {
@@ -387,13 +375,12 @@ bool GroupCommit::tidy() {
     return tidy_table();
   }
   if (++skipped_tidies_ % skipped_tidies_max == 0) {  // a query empties the pipeline
-    const auto run = [this](StateTable* table) {
+    add_query([this](StateTable* table) {
       if (table != nullptr) {
         tidy_table();
       }
       return Answer{[] {}};
-    };
-    add(0, [&](Requests& next) { next.queries.push_back({"", run}); });
+    });
   }
   return false;
 }
@@ -466,9 +453,12 @@ void GroupCommit::ask_reader(Callback<T> done, Call call) {
     ask("", std::move(done), with_second_try(std::move(call)));
     return;
   }
-  auto run = [this, done = std::move(done), call = std::move(call)](StateTable*) {
+  add_query([this, done = std::move(done), call = std::move(call)](StateTable*) {
     return Answer{[this, done, call] { reader_->ask_reader(done, call); }};
-  };
+  });
+}
+
+void GroupCommit::add_query(std::function<Answer(StateTable*)> run) {
   add(0, [&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
 }
 

@@ -110,6 +110,8 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   /// `bit` is that of the request's name.
   template <class Add>
   void add(std::size_t bit, Add add_to, bool can_wait = false);
+  /// The query is about no single name.
+  void add_query(std::function<Answer(StateTable*)> run);
   /// Returns whether `wake` has to be called.
   [[nodiscard]] bool end_gathering() TROUPE_REQUIRES(mutex_);
   [[nodiscard]] std::size_t bit_of(const std::string& name) const;
@@ -117,8 +119,8 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   [[nodiscard]] std::vector<EntryReads::Read> take_free_reads(Requests& requests)
       TROUPE_REQUIRES(mutex_);
   void gather(EntryReads::Read read);
-  void read_gathered();
-  void look_up_dues();
+  template <class Calls>
+  void serve_in_turns(Calls& calls);
   void count_marks(StateTable::MarkCount so_far, const Callback<base::MarkSums>& done);
   bool tidy_table();
   base::Result<void> overlap(Requests& requests);
