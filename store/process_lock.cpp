@@ -12,15 +12,8 @@ namespace troupe::store {
 
 // flock() and not fcntl(): the latter's locks vanish when any descriptor of the file is closed.
 
-base::Result<ProcessLock> ProcessLock::take(const std::string& path) {
-  return take(path, LOCK_EX | LOCK_NB);
-}
-
-base::Result<ProcessLock> ProcessLock::wait_for(const std::string& path) {
-  return take(path, LOCK_EX);
-}
-
-base::Result<ProcessLock> ProcessLock::take(const std::string& path, int how) {
+base::Result<ProcessLock> ProcessLock::take(const std::string& path, IfHeld if_held) {
+  const int how = if_held == IfHeld::wait ? LOCK_EX : LOCK_EX | LOCK_NB;
   base::Descriptor file{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
   if (file && TEMP_FAILURE_RETRY(flock(file.number(), how)) == 0) {
     return ProcessLock{std::move(file)};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -16,14 +17,14 @@ namespace troupe::store {
 /// Not thread-safe.
 class ProcessLock {
  public:
-  /// Creates the file if needed. Fails with `already_exists` if a living process has the lock.
-  static base::Result<ProcessLock> take(const std::string& path);
-  /// The same, but waits for that process.
-  static base::Result<ProcessLock> wait_for(const std::string& path);
+  enum class IfHeld : std::uint8_t { fail, wait };
+
+  /// Creates the file if needed. If a living process has the lock, it fails with `already_exists`,
+  /// or waits for that process.
+  static base::Result<ProcessLock> take(const std::string& path, IfHeld if_held = IfHeld::fail);
 
  private:
   explicit ProcessLock(base::Descriptor file) : file_(std::move(file)) {}
-  static base::Result<ProcessLock> take(const std::string& path, int how);
 
   base::Descriptor file_;
 };

@@ -13,7 +13,7 @@ base::Result<void> upgrade_once(const FolderUpgrade& upgrade) {
   if (std::filesystem::exists(marker, ignored)) {
     return {};
   }
-  const auto lock = ProcessLock::wait_for(upgrade.folder + "/upgrade.owner");
+  const auto lock = ProcessLock::take(upgrade.folder + "/upgrade.owner", ProcessLock::IfHeld::wait);
   if (!lock) {
     return lock.error();
   }
