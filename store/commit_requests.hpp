@@ -22,7 +22,7 @@ struct CommitRequests {
     std::string name;  ///< it follows the saves of this name; empty: it is about many
     std::function<Answer(StateTable*)> run;  ///< without a table it has to fail
   };
-  
+
   void add(StateTable::Save&& save);
   /// The index of the save with this name and epoch. If there is none, it will be `fresh`.
   std::size_t index_of(const StateTable::Save& save, std::size_t fresh);

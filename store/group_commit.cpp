@@ -133,7 +133,8 @@ GroupCommit::~GroupCommit() {
 
 void GroupCommit::open(std::string name, std::uint64_t epoch, Callback<State> done) {
   add(bit_of(name), [&](Requests& next) {
-    next.opens.push_back({.name = std::move(name), .epoch = epoch, .state = {}, .done = std::move(done)});
+    next.opens.push_back(
+        {.name = std::move(name), .epoch = epoch, .state = {}, .done = std::move(done)});
   });
 }
 
@@ -142,7 +143,10 @@ void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callb
   state.due = state.due == unsaved_due ? never_due : std::max(state.due, due_at_once);
   const bool can_wait = std::exchange(state.can_wait, false);
   const auto add_save = [&](Requests& next) {
-    next.add({.name = std::move(name), .epoch = epoch, .state = std::move(state), .done = std::move(done)});
+    next.add({.name = std::move(name),
+              .epoch = epoch,
+              .state = std::move(state),
+              .done = std::move(done)});
   };
   add(bit_of(name), add_save, can_wait);
 }
@@ -727,11 +731,13 @@ Result<void> GroupCommit::open_some(Requests& requests) {
     opens_pace_.note_failure(batch.size());
     if (batch.size() == 1) {  // a bad block in its state must not keep others from starting
       const std::string name = batch.front().name;
-      std::ranges::stable_partition(requests.opens, [&](const auto& each) { return each.name != name; });
+      std::ranges::stable_partition(requests.opens,
+                                    [&](const auto& each) { return each.name != name; });
     }
     return result;
   }
-  const auto unfinished = std::ranges::stable_partition(batch, std::not_fn(&StateTable::Open::is_unfinished));
+  const auto unfinished =
+      std::ranges::stable_partition(batch, std::not_fn(&StateTable::Open::is_unfinished));
   if (unfinished.size() < batch.size()) {
     confirm_opens(requests, batch.size() - unfinished.size(), began);
   }

@@ -23,46 +23,72 @@ constexpr const char* insert_entries =
     " SELECT * FROM unnest($1::bytea[], $2::bytea[], $3::bytea[], $4::bigint[])"
     " ON CONFLICT DO NOTHING RETURNING name, key";
 
+/// Rows that go into one table together.
+template <class... Types>
+struct NewRows {
+  struct Given {
+    std::string name;
+    std::optional<std::string> key;  ///< of an entry
+    std::uint64_t line = 0;
+  };
+
+  PostgresColumns<Types...> columns{0};
+  std::vector<Given> given{};
+};
+
 class PostgresBuilder final : public StoreBuilder {
  public:
   explicit PostgresBuilder(PostgresPlace place) : connection_(std::move(place), [] {}) {}
 
   Result<void> begin();
-  Result<void> add_state(CopiedState state, std::uint64_t line) override {
-    name_ = state.name;
-    bytes_ += state.state.fields.size();
-    states_.emplace_back(std::move(state), line);
-    return write_if_full();
+  Result<void> add_state(CopiedState copied, std::uint64_t line) override {
+    const base::StateStore::State& state = copied.state;
+    name_ = copied.name;
+    states_.columns.add(name_, copied.epoch, state.version, base::as_text(state.fields),
+                        base::slot_of_name(name_), to_column(state.due),
+                        state_checksum(name_, state));
+    states_.given.push_back({name_, std::nullopt, line});
+    return write_if_full(state.fields.size());
   }
   Result<void> add_entry(std::string key, base::Bytes value, std::uint64_t line) override {
-    bytes_ += key.size() + value.size();
-    entries_.push_back({name_, std::move(key), std::move(value), line});
-    return write_if_full();
+    entries_.columns.add(name_, key, base::as_text(value), entry_checksum(name_, key, value));
+    entries_.given.push_back({name_, key, line});
+    return write_if_full(key.size() + value.size());
   }
   Result<void> finish(base::ByteView names) override;
 
  private:
-  struct Entry {
-    std::string name;
-    std::string key;
-    base::Bytes value;
-    std::uint64_t line = 0;
-  };
   static constexpr std::size_t rows_max = 2'000;
 
-  Result<void> write_if_full() {
-    const bool has_room =
-        states_.size() + entries_.size() < rows_max && bytes_ < base::StateStore::page_bytes_max;
+  Result<void> write_if_full(std::size_t added_bytes) {
+    bytes_ += added_bytes;
+    const bool has_room = states_.given.size() + entries_.given.size() < rows_max &&
+                          bytes_ < base::StateStore::page_bytes_max;
     return has_room ? Result<void>{} : connection_.guarded([this] { return write(); });
   }
-  Result<void> write();
-  Result<void> write_states();
-  Result<void> write_entries();
+  Result<void> write() {
+    bytes_ = 0;
+    const Result<void> written = insert(insert_states, std::exchange(states_, {}));
+    return written ? insert(insert_entries, std::exchange(entries_, {})) : written;
+  }
+  template <class Rows>
+  Result<void> insert(const char* sql, Rows rows) {
+    const PostgresRows added = connection_.run(sql, rows.columns.take());
+    int row = 0;
+    for (const auto& [name, key, line] : rows.given) {
+      if (row == added.size() || added.text(row, 0) != name ||
+          (key && added.text(row, 1) != *key)) {
+        return given_twice(name, line, key.has_value());
+      }
+      ++row;
+    }
+    return {};
+  }
 
   PostgresConnection connection_;
-  std::string name_;                                           ///< of the last state
-  std::vector<std::pair<CopiedState, std::uint64_t>> states_;  ///< with their lines
-  std::vector<Entry> entries_;
+  std::string name_;  ///< of the last state
+  NewRows<Bytea, Bigint, Bigint, Bytea, Bigint, Bigint, Bigint> states_;
+  NewRows<Bytea, Bytea, Bytea, Bigint> entries_;
   std::size_t bytes_ = 0;
 };
 
@@ -75,52 +101,6 @@ Result<void> PostgresBuilder::begin() {
     connection_.run_script("SET LOCAL idle_in_transaction_session_timeout='10min'");
     return {};
   });
-}
-
-Result<void> PostgresBuilder::write() {
-  Result<void> written = write_states();
-  if (written) {
-    written = write_entries();
-  }
-  states_.clear();
-  entries_.clear();
-  bytes_ = 0;
-  return written;
-}
-
-Result<void> PostgresBuilder::write_states() {
-  PostgresColumns<Bytea, Bigint, Bigint, Bytea, Bigint, Bigint, Bigint> columns{states_.size()};
-  for (const auto& [each, line] : states_) {
-    columns.add(each.name, each.epoch, each.state.version, base::as_text(each.state.fields),
-                base::slot_of_name(each.name), to_column(each.state.due),
-                state_checksum(each.name, each.state));
-  }
-  const PostgresRows added = connection_.run(insert_states, columns.take());
-  int row = 0;
-  for (const auto& [each, line] : states_) {
-    if (row == added.size() || added.text(row, 0) != each.name) {
-      return given_twice(each.name, line, false);
-    }
-    ++row;
-  }
-  return {};
-}
-
-Result<void> PostgresBuilder::write_entries() {
-  PostgresColumns<Bytea, Bytea, Bytea, Bigint> columns{entries_.size()};
-  for (const Entry& each : entries_) {
-    columns.add(each.name, each.key, base::as_text(each.value),
-                entry_checksum(each.name, each.key, each.value));
-  }
-  const PostgresRows added = connection_.run(insert_entries, columns.take());
-  int row = 0;
-  for (const Entry& each : entries_) {
-    if (row == added.size() || added.text(row, 0) != each.name || added.text(row, 1) != each.key) {
-      return given_twice(each.name, each.line, true);
-    }
-    ++row;
-  }
-  return {};
 }
 
 Result<void> PostgresBuilder::finish(base::ByteView names) {
