@@ -18,11 +18,11 @@ troupe_module(store
     sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp sqlite/sqlite_upgrade.cpp
     sqlite/file_list.cpp sqlite/page_checksums.cpp sqlite/state_file.cpp sqlite/slot_claims.cpp sqlite/state_folder.cpp
     sqlite/gathered_frames.cpp sqlite/state_sweeper.cpp
-    format/entry_merger.cpp format/progress_mark.cpp postgres/postgres_cursor.cpp
+    format/entry_merger.cpp format/progress_mark.cpp
     copy/folder_export.cpp copy/folder_import.cpp copy/postgres_export.cpp copy/postgres_import.cpp
     commit_requests.cpp large_saves.cpp sqlite/value_rows.cpp sqlite/value_sweeper.cpp
     commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp refused_holders.cpp
-    postgres/postgres_entry_pages.cpp postgres/postgres_discards.cpp
+    postgres/postgres_pages.cpp postgres/postgres_discards.cpp
     postgres/postgres_marks.cpp sqlite/folder_marks.cpp
     postgres/postgres_expiry.cpp sqlite/folder_expiry.cpp sqlite/state_copier.cpp sqlite/cut_file.cpp
   TESTS

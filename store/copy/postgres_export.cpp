@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "store/format/entry_merger.hpp"
-#include "store/postgres/postgres_cursor.hpp"
+#include "store/postgres/postgres_pages.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
 namespace troupe::store {
@@ -37,28 +37,60 @@ void replay_names(PostgresConnection& connection, StateMachine& names, StoreVisi
   }
 }
 
-/// Returns whether the visitor has got it.
-bool visit_row(const PostgresCursor& states, StoreVisitor& visitor) {
-  auto state = states.state();
-  if (!state) {
-    visitor.on_damage(state.error().context);
+constexpr const char* next_entries =
+    "SELECT name, key, value, checksum FROM (SELECT *, sum(length(value))"
+    " OVER (ORDER BY name, key ROWS UNBOUNDED PRECEDING) AS bytes"
+    " FROM (SELECT * FROM troupe_entry WHERE (name, key)>=($1::bytea, $2::bytea)"
+    " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
+    " WHERE bytes-length(value)<=$4::bigint ORDER BY name, key";
+
+/// Goes through all entries in the order of their names and keys, some megabytes at a time.
+class EntryCursor {
+ public:
+  explicit EntryCursor(PostgresConnection& connection) : connection_(connection) { fetch("", ""); }
+
+  [[nodiscard]] bool has_entry() const { return row_ < rows_.size(); }
+  void next() {
+    if (row_ + 1 < rows_.size()) {
+      ++row_;
+    } else {
+      fetch(name(), key() + '\0');
+    }
   }
-  if (!state || state->version == 0) {
-    return false;
+  [[nodiscard]] std::string name() const { return rows_.text(row_, 0); }
+  [[nodiscard]] std::string key() const { return rows_.text(row_, 1); }
+  [[nodiscard]] base::Result<base::Bytes> value() const {
+    base::Bytes bytes = rows_.bytes(row_, 2);
+    if (entry_checksum(name(), key(), bytes) != rows_.number(row_, 3)) {
+      return damaged_state("PostgreSQL, table troupe_entry", name());
+    }
+    return bytes;
   }
-  visitor.on_state({states.name(), states.head().epoch, std::move(state).value()});
-  return true;
-}
+
+ private:
+  void fetch(const std::string& from_name, const std::string& from_key) {
+    rows_ = connection_.run(next_entries, std::array{from_name, from_key, to_bigint(page_rows_max),
+                                                     to_bigint(StateStore::page_bytes_max)});
+    row_ = 0;
+  }
+
+  PostgresConnection& connection_;
+  PostgresRows rows_{nullptr};
+  int row_ = 0;
+};
 
 void visit_rows(PostgresConnection& connection, StoreVisitor& visitor) {
-  constexpr std::size_t page_rows = 2'000;
-  PostgresCursor states{connection, PostgresCursor::Over::states, {}, page_rows};
-  PostgresCursor entries{connection, PostgresCursor::Over::entries, {}, page_rows};
-  bool has_entry = entries.next();
-  while (states.next()) {
-    const std::string name = states.name();
-    const bool is_visited = visit_row(states, visitor);
-    const auto packed = is_visited ? states.packed() : base::Bytes{};
+  EntryCursor entries{connection};
+  const auto visit = [&](const PostgresRows& rows, int row) {
+    const std::string name = rows.text(row, 0);
+    auto state = checked_state(rows, row);
+    const bool is_visited = state && state->version != 0;
+    if (!state) {
+      visitor.on_damage(state.error().context);
+    } else if (is_visited) {
+      visitor.on_state({name, rows.number(row, 6), std::move(state).value()});
+    }
+    const auto packed = is_visited ? checked_packed(rows, row) : base::Bytes{};
     if (!packed) {
       visitor.on_damage(packed.error().context);
     }
@@ -66,7 +98,7 @@ void visit_rows(PostgresConnection& connection, StoreVisitor& visitor) {
                          visitor.on_entry(key, value);
                          return true;
                        }};
-    for (; has_entry && entries.name() <= name; has_entry = entries.next()) {
+    for (; entries.has_entry() && entries.name() <= name; entries.next()) {
       if (const auto value = entries.value(); !value) {
         visitor.on_damage(value.error().context);
       } else if (is_visited && entries.name() == name) {
@@ -74,7 +106,9 @@ void visit_rows(PostgresConnection& connection, StoreVisitor& visitor) {
       }
     }
     merger.finish();
-  }
+    return true;
+  };
+  visit_state_rows(connection, "", {.count_max = page_rows_max, .with_fields = true}, visit);
 }
 
 }  // namespace

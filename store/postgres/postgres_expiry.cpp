@@ -6,7 +6,7 @@
 
 #include "base/queue_mark.hpp"
 #include "store/format/format.hpp"
-#include "store/postgres/postgres_cursor.hpp"
+#include "store/postgres/postgres_pages.hpp"
 
 namespace troupe::store {
 

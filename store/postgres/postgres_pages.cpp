@@ -1,4 +1,4 @@
-#include "store/postgres/postgres_entry_pages.hpp"
+#include "store/postgres/postgres_pages.hpp"
 
 #include <algorithm>
 #include <map>
@@ -8,7 +8,6 @@
 
 #include "store/format/entry_merger.hpp"
 #include "store/format/format.hpp"
-#include "store/postgres/postgres_cursor.hpp"
 
 namespace troupe::store {
 
@@ -43,10 +42,34 @@ const char* const read_entry_pages_sql =
 
 namespace {
 
+// Plans are generic, so the server stops at a bound only if the text of the statement has it.
+// length() does not fetch a large value. With a constant limit, the server follows the index.
+std::string next_states(bool has_end) {
+  return std::string{
+             "SELECT name, version, body, due, checksum, packed, epoch, length(fields) FROM"
+             " (SELECT *, sum(length(body)) OVER (ORDER BY name ROWS UNBOUNDED PRECEDING) AS bytes"
+             " FROM (SELECT *, CASE WHEN $2::bytea='' THEN '' ELSE fields END AS body"
+             " FROM troupe_state WHERE name>=$1::bytea AND "} +
+         (has_end ? "name<$5::bytea" : "$5::bytea=''") +
+         " ORDER BY name LIMIT 2000) page ORDER BY name LIMIT $3::bigint) counted"
+         " WHERE bytes-length(body)<$4::bigint ORDER BY name";
+}
+
 /// The server looks at so many entries for one statement.
 constexpr std::size_t entries_seen_max = 16'384;
 /// No key in an index is so long.
 constexpr std::size_t key_bytes_beyond = 4'096;
+
+/// The least text above all that begin with `prefix`. Empty if there is none.
+std::string end_of_prefix(std::string prefix) {
+  while (prefix.ends_with('\xFF')) {
+    prefix.pop_back();
+  }
+  if (!prefix.empty()) {
+    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  }
+  return prefix;
+}
 
 PostgresRows fetch_entry_pages(PostgresConnection& connection,
                                std::span<const StateStore::EntryQuery> queries) {
@@ -107,6 +130,81 @@ base::Result<StateStore::EntryPage> page_of_rows(const StateStore::EntryQuery& q
 }
 
 }  // namespace
+
+base::Result<State> checked_state(const PostgresRows& rows, int row) {
+  State state{rows.number(row, 1), rows.bytes(row, 2), {}, rows.time(row, 3)};
+  state.due = state.version == 0 ? StateStore::never_due : state.due;
+  const std::uint64_t sum = rows.number(row, 4);
+  const bool is_new = sum == 0 && state.version == 0 && state.fields.empty();
+  if (!is_new && sum != state_checksum(rows.text(row, 0), state)) {
+    return damaged_state("PostgreSQL, table troupe_state", rows.text(row, 0));
+  }
+  return state;
+}
+
+base::Result<base::Bytes> checked_packed(const PostgresRows& rows, int row) {
+  auto packed = packed_of_column(rows.text(row, 0), rows.bytes(row, 5));
+  if (!packed) {
+    return damaged_state("PostgreSQL, table troupe_state", rows.text(row, 0));
+  }
+  return std::move(*packed);
+}
+
+base::Result<State> checked_state_with_packed(const PostgresRows& rows, int row) {
+  auto state = checked_state(rows, row);
+  auto packed = checked_packed(rows, row);
+  if (!state || !packed) {
+    return state ? packed.error() : state.error();
+  }
+  state->packed = std::move(packed).value();
+  return state;
+}
+
+void visit_state_rows(PostgresConnection& connection, std::string from,
+                      const StateStore::PageQuery& query, const VisitRow& visit) {
+  const std::string end = end_of_prefix(query.prefix);
+  const std::string sql = next_states(!end.empty());
+  for (;;) {
+    const PostgresRows rows = connection.run<5>(
+        sql.c_str(), {from, query.with_fields ? "fields" : "",
+                      to_bigint(std::clamp<std::size_t>(query.count_max, 1, page_rows_max)),
+                      to_bigint(StateStore::page_bytes_max), end});
+    for (int row = 0; row < rows.size(); ++row) {
+      if (!visit(rows, row)) {
+        return;
+      }
+    }
+    if (rows.size() == 0) {
+      return;
+    }
+    from = rows.text(rows.size() - 1, 0) + '\0';
+  }
+}
+
+base::Result<StateStore::Page> list_page_of(PostgresConnection& connection,
+                                            const StateStore::PageQuery& query) {
+  StateStore::Page page;
+  std::size_t names = 0;
+  std::size_t bytes = 0;
+  const auto add = [&](const PostgresRows& rows, int i) {
+    StateStore::Row row{rows.text(i, 0), rows.number(i, 6), rows.number(i, 1), rows.number(i, 7)};
+    if (query.with_fields) {
+      auto state = checked_state(rows, i);
+      row.damage = state ? "" : state.error().context;
+      row.fields = state ? std::move(state->fields) : base::Bytes{};
+      bytes += row.bytes;
+    }
+    if (++names >= query.count_max || bytes >= StateStore::page_bytes_max) {
+      page.next = row.name;
+    }
+    if (row.bytes > 0 || !row.damage.empty()) {
+      page.rows.push_back(std::move(row));
+    }
+    return page.next.empty();
+  };
+  visit_state_rows(connection, std::max(query.prefix, query.after + '\0'), query, add);
+  return page;
+}
 
 StateTable::EntryPages read_entry_pages(PostgresConnection& connection,
                                         std::span<const StateStore::EntryQuery> queries) {
