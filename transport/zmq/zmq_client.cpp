@@ -168,10 +168,10 @@ void ZmqClient::poll(base::TimePoint until, bool for_room, int descriptor) {
 
 void ZmqClient::look() {
   zmq::message_t frame;
-  bool is_single = false;
   const auto read_frames = [&] {
-    while (!failure() && receive_frame(dealer_->socket(), frame, is_single)) {
-      on_frame({static_cast<const std::byte*>(frame.data()), frame.size()});
+    std::optional<base::ByteView> bytes;
+    while (!failure() && (bytes = receive_frame(dealer_->socket(), frame))) {
+      on_frame(*bytes);
     }
   };
   read_frames();

@@ -52,18 +52,26 @@ bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
   return uninterrupted([&] { return socket.recv(part, zmq::recv_flags::dontwait); }).has_value();
 }
 
-bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame, bool& is_single) {
+std::optional<base::ByteView> receive_frame(zmq::socket_t& socket, zmq::message_t& frame) {
   if (!receive_part(socket, frame)) {
-    return false;
+    return std::nullopt;
   }
-  is_single = !frame.more();
   zmq::message_t further;
-  for (bool more = !is_single; more; more = further.more()) {
-    if (!receive_part(socket, further)) {
-      break;
-    }
+  for (bool more = frame.more(); more;) {
+    more = receive_part(socket, further) && further.more();
   }
-  return true;
+  return frame.more() ? base::ByteView{} : base::ByteView{frame.data<std::byte>(), frame.size()};
+}
+
+std::optional<MonitorEvent> receive_event(zmq::socket_t& monitor) {
+  zmq::message_t first;  // the second part has the address
+  MonitorEvent event;
+  if (!receive_frame(monitor, first) || first.size() < sizeof event.kind + sizeof event.value) {
+    return std::nullopt;
+  }
+  std::memcpy(&event.kind, first.data(), sizeof event.kind);
+  std::memcpy(&event.value, first.data<std::byte>() + sizeof event.kind, sizeof event.value);
+  return event;
 }
 
 ZmqDealer::ZmqDealer(zmq::context_t& context, const std::string& endpoint, std::uint64_t number,
@@ -104,24 +112,17 @@ ZmqDealer::~ZmqDealer() {
 }
 
 std::optional<ZmqDealer::Event> ZmqDealer::next_event() {
-  zmq::message_t event;
-  bool is_single = false;
-  if (!receive_frame(monitor_, event, is_single) || event.size() < sizeof(std::uint16_t)) {
+  const auto event = receive_event(monitor_);
+  if (!event) {
     return std::nullopt;
   }
-  std::uint16_t kind = 0;
-  std::uint32_t value = 0;
-  std::memcpy(&kind, event.data(), sizeof kind);
-  if (event.size() >= sizeof kind + sizeof value) {
-    std::memcpy(&value, event.data<std::byte>() + sizeof kind, sizeof value);
-  }
-  switch (kind) {
+  switch (event->kind) {
     case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: opened_ = true; return Event{Change::opened, ""};
     case ZMQ_EVENT_DISCONNECTED:
       return Event{Change::broken, opened_ ? "the connection was lost"
                                            : "the other side closed the connection at once"};
     case ZMQ_EVENT_CLOSED: return Event{Change::broken, "the connection was refused"};
-    default: return failed_handshake(kind, value);
+    default: return failed_handshake(event->kind, event->value);
   }
 }
 

@@ -14,9 +14,15 @@ namespace troupe::transport {
 bool send_frame(zmq::socket_t& socket, const Frame& frame);
 /// Receives one part of a message. Returns false if there is none.
 bool receive_part(zmq::socket_t& socket, zmq::message_t& part);
-/// Receives one message. If it has more than one part, `is_single` is false and the others are
-/// dropped.
-bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame, bool& is_single);
+/// Receives one message into `frame`, and returns its bytes. A message of several parts has none.
+std::optional<base::ByteView> receive_frame(zmq::socket_t& socket, zmq::message_t& frame);
+
+/// What libzmq tells the monitor of a socket.
+struct MonitorEvent {
+  std::uint16_t kind = 0;
+  std::uint32_t value = 0;
+};
+std::optional<MonitorEvent> receive_event(zmq::socket_t& monitor);
 
 /// One attempt at an outbound connection: a DEALER socket and its monitor. It never reconnects by
 /// itself. Owned by one thread. Throws zmq::error_t if a system call of libzmq fails.

@@ -197,14 +197,13 @@ void ZmqOutbounds::serve(Channel channel, Outbound& outbound, Engine& engine, ba
   // Read frames before events: frames that came before a break still count.
   int ready = events_of(outbound.dealer->socket());
   zmq::message_t frame;
-  bool is_single = false;
   for (int i = 0; (ready & ZMQ_POLLIN) != 0 && i < frames_a_turn; ++i) {
-    if (!receive_frame(outbound.dealer->socket(), frame, is_single)) {
+    const auto bytes = receive_frame(outbound.dealer->socket(), frame);
+    if (!bytes) {
       ready = events_of(outbound.dealer->socket());
       break;
     }
-    const base::ByteView bytes{static_cast<const std::byte*>(frame.data()), frame.size()};
-    engine.channel_frame(channel, is_single ? bytes : base::ByteView{}, now);
+    engine.channel_frame(channel, *bytes, now);
     if (outbound.is_closed) {
       return;
     }

@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "transport/address.hpp"
@@ -49,21 +48,11 @@ ZmqStrangers::~ZmqStrangers() {
 }
 
 void ZmqStrangers::take_events(base::TimePoint now) {
-  zmq::message_t event;
-  zmq::message_t address;
-  while (receive_part(events_, event)) {
-    (void)receive_part(events_, address);
-    std::uint16_t kind = 0;
-    std::uint32_t descriptor = 0;
-    if (event.size() < sizeof kind + sizeof descriptor) {
-      continue;
-    }
-    std::memcpy(&kind, event.data(), sizeof kind);
-    std::memcpy(&descriptor, event.data<std::byte>() + sizeof kind, sizeof descriptor);
-    if (kind == ZMQ_EVENT_ACCEPTED) {
-      opened(static_cast<Descriptor>(descriptor), now);
+  while (const auto event = receive_event(events_)) {
+    if (event->kind == ZMQ_EVENT_ACCEPTED) {
+      opened(static_cast<Descriptor>(event->value), now);
     } else {
-      closed(static_cast<Descriptor>(descriptor));
+      closed(static_cast<Descriptor>(event->value));
     }
   }
 }

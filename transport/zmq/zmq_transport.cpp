@@ -440,12 +440,11 @@ void ZmqTransport::serve_router(base::TimePoint now) {
       }
       return;
     }
-    bool is_single = false;
-    const bool has_frame = sender.more() && receive_frame(router_, frame_, is_single);
+    const auto frame = sender.more() ? receive_frame(router_, frame_) : std::nullopt;
     const ConnectionId connection{static_cast<const char*>(sender.data()), sender.size()};
-    const base::ByteView bytes{static_cast<const std::byte*>(frame_.data()), frame_.size()};
+    const base::ByteView bytes = frame.value_or(base::ByteView{});
     bytes_read += bytes.size();
-    engine_.connection_frame(connection, has_frame && is_single ? bytes : base::ByteView{}, now);
+    engine_.connection_frame(connection, bytes, now);
     const auto kind = parse_kind(bytes);
     if (kind && *kind == FrameKind::hello && engine_.has_welcomed(connection)) {
       strangers_->welcome(connection, frame_, now);
