@@ -14,7 +14,7 @@ troupe_module(registry
     record.cpp cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp names/stored_tree.cpp names/settings.cpp
     tree_order.cpp
     membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
-    membership/membership_probe.cpp membership/unjoined_nodes.cpp store.cpp
+    membership/membership_probe.cpp membership/unjoined_nodes.cpp
     membership/leavers.cpp membership/old_nodes.cpp membership/store_pace.cpp names/copy_check.cpp
     names/lives.cpp names/name_table.cpp names/names.cpp names/names_claims.cpp
     names/names_tree.cpp names/names_write.cpp names/quiet_time.cpp names/store_state.cpp

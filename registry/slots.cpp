@@ -17,59 +17,6 @@ namespace {
 
 constexpr std::string_view slot_mark = "/*#";
 
-/// The closest pairs of a slot and a node come first. Only whole numbers, so that all machines agree.
-std::vector<base::NodeId> deal_by_shares(const std::string& pattern,
-                                         std::vector<const Member*> hosts) {
-  struct Share {
-    std::uint64_t weight = 0;
-    std::size_t room = 0;
-    bool may_round_up = false;
-  };
-  std::ranges::sort(hosts, {}, [](const Member* host) { return host->id; });
-  std::vector<Share> shares;
-  std::uint64_t all_weights = 0;
-  for (const Member* host : hosts) {
-    all_weights += shares.emplace_back(Share{weight_of(*host)}).weight;
-  }
-  std::size_t spare = slots_of_a_pattern;
-  for (Share& share : shares) {
-    share.room = slots_of_a_pattern * share.weight / all_weights;
-    share.may_round_up = slots_of_a_pattern * share.weight % all_weights != 0;
-    spare -= share.room;
-  }
-  // Each is one number: the distance, then the slot, then the host.
-  constexpr unsigned host_bits = 16;
-  constexpr unsigned distance_shift = host_bits + 8;
-  std::vector<std::uint64_t> pairs;
-  pairs.reserve(slots_of_a_pattern * hosts.size());
-  for (std::uint64_t number = 0; number < slots_of_a_pattern; ++number) {
-    const std::string slot = slot_name(pattern, number);
-    for (std::size_t host = 0; host < hosts.size(); ++host) {
-      const std::uint64_t distance =
-          (~weight(slot, hosts[host]->id) >> distance_shift) / shares[host].weight;
-      pairs.push_back(distance << distance_shift | number << host_bits | host);
-    }
-  }
-  std::sort(pairs.data(), pairs.data() + pairs.size());
-  std::vector<base::NodeId> deal(slots_of_a_pattern);
-  for (const std::uint64_t pair : pairs) {
-    base::NodeId& holder = deal[(pair >> host_bits) % slots_of_a_pattern];
-    const std::size_t host = pair % (1U << host_bits);
-    Share& share = shares[host];
-    if (!holder.name.empty()) {
-      continue;
-    }
-    if (share.room > 0) {
-      --share.room;
-      holder = hosts[host]->id;
-    } else if (spare > 0 && std::exchange(share.may_round_up, false)) {
-      --spare;
-      holder = hosts[host]->id;
-    }
-  }
-  return deal;
-}
-
 }  // namespace
 
 std::string slot_name(std::string_view pattern, std::size_t number) {
@@ -152,6 +99,8 @@ std::set<std::string> kept_names(const Record& slot) {
   return {names.begin(), names.end()};
 }
 
+/// The closest pairs of a slot and a node come first. Only whole numbers, so that all machines
+/// agree.
 std::vector<base::NodeId> deal_slots(const std::string& pattern,
                                      const std::vector<Member>& members) {
   std::vector<const Member*> hosts;
@@ -163,7 +112,54 @@ std::vector<base::NodeId> deal_slots(const std::string& pattern,
   if (hosts.empty()) {
     return {};
   }
-  return deal_by_shares(pattern, hosts);
+  struct Share {
+    std::uint64_t weight = 0;
+    std::size_t room = 0;
+    bool may_round_up = false;
+  };
+  std::ranges::sort(hosts, {}, [](const Member* host) { return host->id; });
+  std::vector<Share> shares;
+  std::uint64_t all_weights = 0;
+  for (const Member* host : hosts) {
+    all_weights += shares.emplace_back(Share{weight_of(*host)}).weight;
+  }
+  std::size_t spare = slots_of_a_pattern;
+  for (Share& share : shares) {
+    share.room = slots_of_a_pattern * share.weight / all_weights;
+    share.may_round_up = slots_of_a_pattern * share.weight % all_weights != 0;
+    spare -= share.room;
+  }
+  // Each is one number: the distance, then the slot, then the host.
+  constexpr unsigned host_bits = 16;
+  constexpr unsigned distance_shift = host_bits + 8;
+  std::vector<std::uint64_t> pairs;
+  pairs.reserve(slots_of_a_pattern * hosts.size());
+  for (std::uint64_t number = 0; number < slots_of_a_pattern; ++number) {
+    const std::string slot = slot_name(pattern, number);
+    for (std::size_t host = 0; host < hosts.size(); ++host) {
+      const std::uint64_t distance =
+          (~weight(slot, hosts[host]->id) >> distance_shift) / shares[host].weight;
+      pairs.push_back(distance << distance_shift | number << host_bits | host);
+    }
+  }
+  std::sort(pairs.data(), pairs.data() + pairs.size());
+  std::vector<base::NodeId> deal(slots_of_a_pattern);
+  for (const std::uint64_t pair : pairs) {
+    base::NodeId& holder = deal[(pair >> host_bits) % slots_of_a_pattern];
+    const std::size_t host = pair % (1U << host_bits);
+    Share& share = shares[host];
+    if (!holder.name.empty()) {
+      continue;
+    }
+    if (share.room > 0) {
+      --share.room;
+      holder = hosts[host]->id;
+    } else if (spare > 0 && std::exchange(share.may_round_up, false)) {
+      --spare;
+      holder = hosts[host]->id;
+    }
+  }
+  return deal;
 }
 
 }  // namespace troupe::registry

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/clock.hpp"
@@ -36,7 +37,10 @@ struct StoreId {
 
 inline constexpr const char* temporary_store_prefix = "troupe-store-";
 /// Whether the last process that uses the store deletes it.
-[[nodiscard]] bool is_temporary(const StoreId& store);
+[[nodiscard]] inline bool is_temporary(const StoreId& store) {
+  const std::string_view name = std::string_view{store.folder}.substr(store.folder.rfind('/') + 1);
+  return name.substr(0, name.find_last_not_of("0123456789") + 1) == temporary_store_prefix;
+}
 
 /// What a node tells the store, so that other nodes find it. One without
 /// ClusterOptions::discovers_by_store tells only `unreached`.
