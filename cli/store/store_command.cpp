@@ -10,10 +10,7 @@
 #include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
 #include "cli/store/node_settings.hpp"
-#include "store/copy/folder_export.hpp"
-#include "store/copy/folder_import.hpp"
-#include "store/copy/postgres_export.hpp"
-#include "store/copy/postgres_import.hpp"
+#include "store/copy/store_copy.hpp"
 #include "store/local_folder.hpp"
 #include "transport/address.hpp"
 

@@ -15,8 +15,7 @@
 #include "node/hosting/enum_registry.hpp"
 #include "node/names/store_identity.hpp"
 #include "registry/names/log_entry.hpp"
-#include "store/copy/folder_export.hpp"
-#include "store/copy/postgres_export.hpp"
+#include "store/copy/store_copy.hpp"
 #include "store/local_folder.hpp"
 
 namespace troupe::node {

@@ -1,10 +1,9 @@
-#include "store/copy/folder_export.hpp"
-
 #include <filesystem>
 #include <map>
 #include <memory>
 #include <utility>
 
+#include "store/copy/store_copy.hpp"
 #include "store/format/format.hpp"
 #include "store/shared_log.hpp"
 #include "store/sqlite/page_checksums.hpp"

@@ -1,10 +1,9 @@
-#include "store/copy/folder_export.hpp"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <thread>
 
+#include "store/copy/store_copy.hpp"
 #include "store/sqlite/sqlite_connection.hpp"
 #include "store/sqlite/sqlite_table.hpp"
 #include "store/sqlite/sqlite_upgrade.hpp"

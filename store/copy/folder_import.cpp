@@ -1,5 +1,3 @@
-#include "store/copy/folder_import.hpp"
-
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -7,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/copy/store_copy.hpp"
 #include "store/format/format.hpp"
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"

@@ -1,7 +1,6 @@
-#include "store/copy/postgres_export.hpp"
-
 #include <utility>
 
+#include "store/copy/store_copy.hpp"
 #include "store/format/entry_merger.hpp"
 #include "store/postgres/postgres_pages.hpp"
 #include "store/postgres/postgres_schema.hpp"

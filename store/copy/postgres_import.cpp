@@ -1,9 +1,8 @@
-#include "store/copy/postgres_import.hpp"
-
 #include <utility>
 #include <vector>
 
 #include "base/name_hash.hpp"
+#include "store/copy/store_copy.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
 namespace troupe::store {

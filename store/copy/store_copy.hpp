@@ -1,9 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 
 #include "base/state_store.hpp"
+#include "store/log.hpp"
+#include "store/postgres/postgres_place.hpp"
 
 /// How a whole store is read and written without a node. Memory does not grow with the store.
 namespace troupe::store {
@@ -49,5 +53,27 @@ class StoreBuilder {
                                             name + "' is given twice"};
   }
 };
+
+/// Reads the store in a folder, also while nodes use it. Their saves may wait for a moment at the
+/// beginning. `not_found`: there is no store. `unavailable`: the disk has failed a read; with
+/// `skips_unreadable`, that counts as damage if it concerns states.
+[[nodiscard]] base::Result<void> export_folder(const std::string& folder, StateMachine& names,
+                                               StoreVisitor& visitor,
+                                               bool skips_unreadable = false);
+
+/// Reads a store in one transaction, which holds up no node. `not_found`: there is no store.
+/// Without a primary it reads a standby, and calls `warn` first.
+[[nodiscard]] base::Result<void> export_postgres(
+    PostgresPlace place, StateMachine& names, StoreVisitor& visitor,
+    const std::function<void(const std::string&)>& warn = nullptr);
+
+/// Builds a store beside the folder, and renames it in the end. The next import removes what a
+/// killed one has left. `refused`: the folder is not empty, or another import fills it.
+[[nodiscard]] base::Result<std::unique_ptr<StoreBuilder>> import_into_folder(
+    const std::string& folder, const std::string& cluster);
+
+/// Makes and fills the tables in one transaction. A node that starts meanwhile waits for it.
+/// `refused`: the schema has a store, or a part of one.
+[[nodiscard]] base::Result<std::unique_ptr<StoreBuilder>> import_into_postgres(PostgresPlace place);
 
 }  // namespace troupe::store

@@ -10,10 +10,7 @@
 
 #include "base/packed_entries.hpp"
 #include "base/random.hpp"
-#include "store/copy/folder_export.hpp"
-#include "store/copy/folder_import.hpp"
-#include "store/copy/postgres_export.hpp"
-#include "store/copy/postgres_import.hpp"
+#include "store/copy/store_copy.hpp"
 #include "store/postgres/postgres_connection.hpp"
 #include "store/postgres/postgres_log.hpp"
 #include "store/postgres/postgres_pages.hpp"

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <string>
 
-#include "store/copy/folder_export.hpp"
+#include "store/copy/store_copy.hpp"
 #include "store/local_folder.hpp"
 #include "store/sqlite/file_list.hpp"
 #include "store/sqlite/sqlite_table.hpp"

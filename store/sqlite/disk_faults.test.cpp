@@ -10,7 +10,7 @@
 #include <functional>
 #include <list>
 
-#include "store/copy/folder_export.hpp"
+#include "store/copy/store_copy.hpp"
 #include "store/format/progress_mark.hpp"
 #include "store/local_folder.hpp"
 #include "store/shared_log.hpp"

@@ -13,7 +13,7 @@
 #include "base/name_hash.hpp"
 #include "base/packed_entries.hpp"
 #include "base/random.hpp"
-#include "store/copy/folder_export.hpp"
+#include "store/copy/store_copy.hpp"
 #include "store/sqlite/sqlite_table.hpp"
 #include "store/sqlite/sqlite_upgrade.hpp"
 #include "store/testing/books.hpp"
