@@ -3,7 +3,7 @@ troupe_module(store
     commit_thread.hpp group_commit.hpp local_folder.hpp log.hpp log_file.hpp log_sync.hpp
     process_lock.hpp shared_log.hpp state_table.hpp format/progress_mark.hpp
     postgres/postgres_log.hpp postgres/postgres_place.hpp postgres/postgres_table.hpp
-    postgres/postgres_finder.hpp postgres/spare_connection.hpp postgres/postgres_writer.hpp
+    postgres/postgres_finder.hpp postgres/spare_connection.hpp
     postgres/postgres_hosts.hpp postgres/server_choice.hpp postgres/server_history.hpp
     sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp commit_requests.hpp large_saves.hpp
     commit_pace.hpp commit_pipeline.hpp due_lookups.hpp entry_reads.hpp refused_holders.hpp
@@ -14,7 +14,7 @@ troupe_module(store
     postgres/postgres_connection.cpp postgres/postgres_log.cpp postgres/postgres_schema.cpp
     postgres/postgres_finder.cpp postgres/postgres_hosts.cpp postgres/server_choice.cpp
     postgres/server_history.cpp postgres/server_search.cpp
-    postgres/postgres_place.cpp postgres/postgres_table.cpp postgres/postgres_writer.cpp
+    postgres/postgres_place.cpp postgres/postgres_table.cpp
     sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp sqlite/sqlite_upgrade.cpp
     sqlite/file_list.cpp sqlite/page_checksums.cpp sqlite/state_file.cpp sqlite/slot_claims.cpp sqlite/state_folder.cpp
     sqlite/gathered_frames.cpp sqlite/state_sweeper.cpp

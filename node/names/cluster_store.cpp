@@ -293,9 +293,7 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
       server_->reconsider();
     }
     const store::PostgresLogOptions log{
-        .place = {options_.where, options_.cluster, store.number, server_},
-        .writer = writer_,
-        .spare = spare_};
+        .place = {options_.where, options_.cluster, store.number, server_}, .spare = spare_};
     return std::make_unique<SharedNames>(
         locks, life,
         [log](store::StateMachine& names) { return store::make_postgres_log(log, names); }, nullptr,
@@ -333,8 +331,7 @@ base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
       return Error{Errc::unavailable, "this node has not joined its cluster yet"};
     }
     table = store::make_postgres_table({options_.where, options_.cluster, store.number, server_,
-                                        store::PostgresPlace::Use::states},
-                                       writer_);
+                                        store::PostgresPlace::Use::states});
   } else {
     const std::string folder = folder_of(store);
     if (folder.empty()) {

@@ -17,7 +17,6 @@
 #include "registry/options.hpp"
 #include "registry/store.hpp"
 #include "store/postgres/postgres_finder.hpp"
-#include "store/postgres/postgres_writer.hpp"
 #include "store/postgres/server_choice.hpp"
 #include "store/process_lock.hpp"
 
@@ -97,8 +96,7 @@ class ClusterStore {
   std::atomic<bool> is_own_new_{false};
   std::map<std::string, base::Result<store::ProcessLock>> temporary_folders_;
   /// Shared by the logs and the table of a database.
-  const std::shared_ptr<store::PostgresWriter> writer_ = std::make_shared<store::PostgresWriter>();
-  const std::shared_ptr<store::ServerChoice> server_ = std::make_shared<store::ServerChoice>(writer_);
+  const std::shared_ptr<store::ServerChoice> server_ = std::make_shared<store::ServerChoice>();
   const std::shared_ptr<LossWatch> losses_ = std::make_shared<LossWatch>();
   const std::shared_ptr<store::SpareConnection> spare_ = std::make_shared<store::SpareConnection>();
 };

@@ -133,7 +133,7 @@ Result<void> PostgresLog::read() {
   return connection_.guarded([&]() -> Result<void> {
     read_all();
     if (++reads_ % reads_between_keeps == 0) {
-      connection_.run(keep_writer, std::array{to_bigint(options_.writer->position().id)});
+      connection_.run(keep_writer, std::array{to_bigint(choice_.commits().writer.id)});
     }
     // So a start takes no longer after hours of renewals than after a minute.
     const bool is_replay_long = std::exchange(has_appended_, false) && reads_ > reads_of_a_start &&
@@ -163,20 +163,20 @@ bool PostgresLog::read_page() {
   if (!is_restored_) {
     restore();
   }
-  const PostgresWriter::Position writer = options_.writer->position();
+  const WriterPosition writer = choice_.commits().writer;
   const PostgresRows rows = connection_.run(
       read_entries, std::array{options_.name, to_bigint(applied_), to_bigint(writer.id)});
   if (rows.size() == 0) {
     throw PostgresError{"the log '" + options_.name + "' was deleted"};
   }
   if (rows.number(0, 6) < writer.confirmed) {
-    options_.writer->lose(writer.id);
+    choice_.lose_writer(writer.id);
   }
   const std::uint64_t last = rows.number(0, 0);
   const std::uint64_t mark = rows.number(0, 5);
   const bool is_behind = mark == 0 && rows.number(0, 1) > applied_;
   const bool went_back = !is_behind && (last < applied_ || (mark_ != 0 && mark != mark_));
-  if (options_.writer->take_loss() || went_back) {
+  if (choice_.take_loss() || went_back) {
     ++news_;
     machine_.on_commits_lost();
   }

@@ -6,19 +6,17 @@
 
 #include "store/log.hpp"
 #include "store/postgres/postgres_place.hpp"
-#include "store/postgres/postgres_writer.hpp"
 #include "store/postgres/spare_connection.hpp"
 
 namespace troupe::store {
 
 struct PostgresLogOptions {
+  /// The log also reports the lost commits of a table of states with the same `choice`.
   PostgresPlace place;
   std::string name = "names";  ///< a schema may have several logs
   /// After so many entries, the state replaces them. A smaller value saves disk; a larger one
   /// writes the state less often.
   std::uint64_t entries_max = 10'000;
-  /// Shared with the table of states of this process, whose lost commits the log reports too.
-  std::shared_ptr<PostgresWriter> writer = std::make_shared<PostgresWriter>();
   std::shared_ptr<SpareConnection> spare{};
 };
 

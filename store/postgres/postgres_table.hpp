@@ -3,16 +3,13 @@
 #include <memory>
 
 #include "store/postgres/postgres_place.hpp"
-#include "store/postgres/postgres_writer.hpp"
 #include "store/state_table.hpp"
 
 namespace troupe::store {
 
 /// States in a PostgreSQL database that all machines share. Connects at the first request, and anew
 /// after an error. Once the database has lost a commit of this table, the table refuses all epochs
-/// that it has opened before. It shares `writer` with the log of its process.
-[[nodiscard]] std::unique_ptr<StateTable> make_postgres_table(
-    PostgresPlace place,
-    std::shared_ptr<PostgresWriter> writer = std::make_shared<PostgresWriter>());
+/// that it has opened before. It shares the place's `choice` with the log of its process.
+[[nodiscard]] std::unique_ptr<StateTable> make_postgres_table(PostgresPlace place);
 
 }  // namespace troupe::store

@@ -1,6 +1,7 @@
 #include "store/postgres/server_choice.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::store {
 
@@ -44,7 +45,7 @@ void ServerChoice::note_read(std::uint64_t number, LogPoint last, bool is_synchr
   const base::MutexLock lock{mutex_};
   if (number == chosen_.number) {
     ++chosen_.reads;
-    last_ = last;
+    commits_.log = last;
     is_synchronous_ = is_synchronous;
   }
 }
@@ -64,6 +65,31 @@ bool ServerChoice::await_settled(std::chrono::milliseconds time) {
                            [this]() TROUPE_REQUIRES(mutex_) { return doubt_ == Doubt::none; });
 }
 
+void ServerChoice::begin_writer(std::uint64_t id) {
+  const base::MutexLock lock{mutex_};
+  commits_.writer = {.id = id};
+}
+
+void ServerChoice::confirm(WriterPosition writer) {
+  const base::MutexLock lock{mutex_};
+  if (commits_.writer.id == writer.id) {
+    commits_.writer = writer;
+  }
+}
+
+void ServerChoice::lose_writer(std::uint64_t id) {
+  const base::MutexLock lock{mutex_};
+  if (commits_.writer.id == id) {
+    commits_.writer = {};
+    has_loss_ = true;
+  }
+}
+
+bool ServerChoice::take_loss() {
+  const base::MutexLock lock{mutex_};
+  return std::exchange(has_loss_, false);
+}
+
 ServerChoice::Chosen ServerChoice::chosen() const {
   const base::MutexLock lock{mutex_};
   return chosen_;
@@ -75,9 +101,8 @@ ServerChoice::Doubt ServerChoice::doubt() const {
 }
 
 ServerChoice::Commits ServerChoice::commits() const {
-  const PostgresWriter::Position writer = writer_->position();
   const base::MutexLock lock{mutex_};
-  return {writer, last_};
+  return commits_;
 }
 
 std::vector<Timeline> ServerChoice::left() const {

@@ -4,14 +4,11 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
-#include <memory>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "base/mutex.hpp"
 #include "store/postgres/postgres_hosts.hpp"
-#include "store/postgres/postgres_writer.hpp"
 #include "store/postgres/server_history.hpp"
 
 namespace troupe::store {
@@ -24,6 +21,17 @@ struct ServerRun {
   [[nodiscard]] bool continues(const ServerRun& earlier) const {
     return started == earlier.started && (tables == earlier.tables || earlier.tables == 0);
   }
+};
+
+/// What the database has confirmed to the table of states of one process.
+///
+/// The table numbers its requests, and each stores its number as that of its `troupe_writer`. A
+/// request that finds a higher number is late, and changes nothing. A number below the confirmed
+/// one proves that the database has lost commits. The log of the process looks for that too,
+/// because an actor that only answers from its memory makes no request.
+struct WriterPosition {
+  std::uint64_t id = 0;  ///< of the row; 0: there is none yet, or it was lost
+  std::uint64_t confirmed = 0;
 };
 
 /// The one server that all connections of a process use, and what the process knows of its history.
@@ -48,12 +56,9 @@ class ServerChoice {
   };
   /// The newest commits that this process has made or read.
   struct Commits {
-    PostgresWriter::Position writer{};
+    WriterPosition writer{};
     LogPoint log{};
   };
-
-  explicit ServerChoice(std::shared_ptr<PostgresWriter> writer = std::make_shared<PostgresWriter>())
-      : writer_(std::move(writer)) {}
 
   /// A connection has reached a server. `found.number` is that of chosen() before its search.
   /// Returns the present number, or nothing if another connection has chosen differently since.
@@ -68,6 +73,13 @@ class ServerChoice {
   /// Returns whether the doubt has ended, at the latest after this time.
   [[nodiscard]] bool await_settled(std::chrono::milliseconds time);
 
+  void begin_writer(std::uint64_t id);
+  void confirm(WriterPosition writer);
+  /// The row with this id went back. The next request needs a new one.
+  void lose_writer(std::uint64_t id);
+  /// Returns true once after such a loss.
+  [[nodiscard]] bool take_loss();
+
   [[nodiscard]] Chosen chosen() const;
   [[nodiscard]] std::uint64_t number() const { return number_; }
   [[nodiscard]] std::uint64_t epoch_min() const { return epoch_min_; }
@@ -77,14 +89,14 @@ class ServerChoice {
   [[nodiscard]] std::vector<Timeline> left() const;
 
  private:
-  const std::shared_ptr<PostgresWriter> writer_;
   std::atomic<std::uint64_t> number_{0};  ///< of chosen_
   std::atomic<std::uint64_t> epoch_min_{0};
   mutable base::Mutex mutex_;
   std::condition_variable_any settled_;
   Chosen chosen_ TROUPE_GUARDED_BY(mutex_);
   Doubt doubt_ TROUPE_GUARDED_BY(mutex_) = Doubt::none;
-  LogPoint last_ TROUPE_GUARDED_BY(mutex_);
+  Commits commits_ TROUPE_GUARDED_BY(mutex_);
+  bool has_loss_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_synchronous_ TROUPE_GUARDED_BY(mutex_) = false;
   std::vector<Timeline> left_ TROUPE_GUARDED_BY(mutex_);
 };
