@@ -63,9 +63,9 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
                         Callback<std::size_t> done) override;
   void sum_marks(const Callback<base::MarkSums>& done) override;
   void list_marks(const base::MarkQuery& query, const Callback<base::MarkPage>& done) override;
-  [[nodiscard]] bool reads_marks() const override { return table_->reads_marks(); }
-  [[nodiscard]] bool keeps_packed() const override { return keeps_packed_; }
-  [[nodiscard]] bool defers_entries() const override { return defers_entries_; }
+  [[nodiscard]] bool reads_marks() const override { return true; }
+  [[nodiscard]] bool keeps_packed() const override { return true; }
+  [[nodiscard]] bool defers_entries() const override { return true; }
   [[nodiscard]] bool skips_same_fields() const override { return skips_same_fields_; }
   [[nodiscard]] StateStore::Health health() const override;
   [[nodiscard]] Pace pace_of_commits() const override {
@@ -140,8 +140,6 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   void update_backlog() TROUPE_REQUIRES(mutex_);
 
   const std::unique_ptr<StateTable> table_;
-  const bool keeps_packed_ = table_->keeps_packed();
-  const bool defers_entries_ = table_->defers_entries();
   const bool skips_same_fields_ = table_->skips_same_fields();
   /// Shared with the callbacks of pages, which the reader may call after this object's end.
   const std::shared_ptr<Damages> damages_ = std::make_shared<Damages>();

@@ -19,7 +19,8 @@ using State = StateStore::State;
 
 /// What a database does for a StateStore, one batch at a time. Its functions mean the same as those
 /// of StateStore. They wait for the database, and one thread calls them.
-/// testing/simulated_table.hpp is the simplest one.
+/// Each table keeps packed entries, defers entries, and reads marks. testing/simulated_table.hpp is
+/// the simplest one.
 ///
 /// A function that fails may have done its work nevertheless; the caller repeats it. To do it twice
 /// changes nothing.
@@ -182,10 +183,6 @@ class StateTable {
     return [this, batch] { return save(batch); };
   }
 
-  /// Any thread may call this one.
-  [[nodiscard]] virtual bool keeps_packed() const { return false; }
-  [[nodiscard]] virtual bool defers_entries() const { return false; }
-  [[nodiscard]] virtual bool reads_marks() const { return false; }
   [[nodiscard]] virtual bool skips_same_fields() const { return false; }
   /// About so many bytes of values go into one commit.
   [[nodiscard]] virtual std::size_t ahead_bytes() const { return std::size_t{1} << 20U; }

@@ -82,12 +82,9 @@ class SqliteTable final : public StateTable {
     return viewed<base::MarkPage>(base::MarkPage{},
                                   [&](auto& page) { page = FolderMarks{folder_}.list(query); });
   }
-  [[nodiscard]] bool reads_marks() const override { return true; }
   std::unique_ptr<StateTable> make_reader() override {
     return lock_ ? std::make_unique<SqliteTable>(path_, "", std::nullopt) : nullptr;
   }
-  [[nodiscard]] bool keeps_packed() const override { return true; }
-  [[nodiscard]] bool defers_entries() const override { return true; }
   bool tidy() override;
 
  private:

@@ -282,10 +282,7 @@ class SimulatedTable final : public StateTable {
     });
   }
 
-  [[nodiscard]] bool reads_marks() const override { return true; }
   [[nodiscard]] std::string old_snapshot() const override { return database_.old_snapshot; }
-  [[nodiscard]] bool keeps_packed() const override { return true; }
-  [[nodiscard]] bool defers_entries() const override { return true; }
   [[nodiscard]] bool skips_same_fields() const override { return true; }
   /// Little, so that small tests write ahead.
   [[nodiscard]] std::size_t ahead_bytes() const override { return std::size_t{128} << 10U; }
