@@ -6,7 +6,7 @@ troupe_module(store
     postgres/postgres_finder.hpp postgres/spare_connection.hpp
     postgres/postgres_hosts.hpp postgres/server_choice.hpp postgres/server_history.hpp
     sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp commit_requests.hpp large_saves.hpp
-    commit_pace.hpp commit_pipeline.hpp due_lookups.hpp entry_reads.hpp refused_holders.hpp
+    commit_pace.hpp commit_pipeline.hpp gathered_calls.hpp refused_holders.hpp
   SOURCES
     commit_thread.cpp group_commit.cpp local_folder.cpp log_file.cpp log_sync.cpp process_lock.cpp
     shared_log.cpp
@@ -21,7 +21,7 @@ troupe_module(store
     format/entry_merger.cpp format/progress_mark.cpp
     copy/folder_export.cpp copy/folder_import.cpp copy/postgres_export.cpp copy/postgres_import.cpp
     commit_requests.cpp large_saves.cpp sqlite/value_rows.cpp sqlite/value_sweeper.cpp
-    commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp refused_holders.cpp
+    commit_pace.cpp commit_pipeline.cpp gathered_calls.cpp refused_holders.cpp
     postgres/postgres_pages.cpp postgres/postgres_discards.cpp
     postgres/postgres_marks.cpp sqlite/folder_marks.cpp
     postgres/postgres_expiry.cpp sqlite/folder_expiry.cpp sqlite/state_copier.cpp sqlite/cut_file.cpp

@@ -1,14 +1,13 @@
-#include "store/due_lookups.hpp"
-
 #include <gtest/gtest.h>
 
+#include "store/gathered_calls.hpp"
 #include "store/group_commit.hpp"
 #include "store/testing/simulated_table.hpp"
 
 namespace troupe::store {
 namespace {
 
-using Names = DueLookups::Names;
+using Names = DueLookups::Query;
 
 class DueLookupsTest : public ::testing::Test {
  protected:
@@ -49,7 +48,7 @@ TEST_F(DueLookupsTest, GivesEachCallItsOwnNamesInTheirOrder) {
 
 TEST_F(DueLookupsTest, LetsOtherCallsPassAfterOneRequest) {
   for (int i = 0; i < 5; ++i) {
-    ask(Names(DueLookups::names_max / 2, "none"));
+    ask(Names(DueLookups::weight_max / 2, "none"));
   }
   bool is_listed = false;
   store->list("", [&](const auto&) { is_listed = true; });

@@ -1,7 +1,6 @@
-#include "store/entry_reads.hpp"
-
 #include <gtest/gtest.h>
 
+#include "store/gathered_calls.hpp"
 #include "store/group_commit.hpp"
 
 namespace troupe::store {

@@ -115,7 +115,7 @@ GroupCommit::~GroupCommit() {
   left.append(large_.release_all());
   {
     base::MutexLock lock(mutex_);
-    for (EntryReads::Read& read : early_reads_) {
+    for (EntryRead& read : early_reads_) {
       left.queries.push_back(query_for(std::move(read)));
     }
     left.append(std::exchange(next_, {}));
@@ -210,8 +210,8 @@ void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
     return;
   }
   const std::size_t bit = bit_of(query.name);
-  EntryReads::Read read{std::move(query), std::move(done)};
-  std::optional<EntryReads::Read> free;
+  EntryRead read{std::move(query), std::move(done)};
+  std::optional<EntryRead> free;
   bool is_first = false;
   {
     base::MutexLock lock(mutex_);
@@ -239,7 +239,7 @@ std::size_t GroupCommit::bit_of(const std::string& name) const {
 }
 
 /// Passes the read on when the earlier requests of its name have their answers.
-CommitRequests::Query GroupCommit::query_for(EntryReads::Read read) {
+CommitRequests::Query GroupCommit::query_for(EntryRead read) {
   std::string name = read.query.name;
   auto run = [this, read = std::move(read)](StateTable*) {
     return Answer{[this, read] { reader_->gather(read); }};
@@ -248,21 +248,21 @@ CommitRequests::Query GroupCommit::query_for(EntryReads::Read read) {
 }
 
 /// Begins a commit with these requests. Returns the reads that need not wait for it.
-std::vector<EntryReads::Read> GroupCommit::take_free_reads(Requests& requests) {
-  std::vector<EntryReads::Read> reads = std::exchange(early_reads_, {});
+std::vector<EntryRead> GroupCommit::take_free_reads(Requests& requests) {
+  std::vector<EntryRead> reads = std::exchange(early_reads_, {});
   if (is_settled_) {
     names_under_way_.reset();
   } else {
     // The request that they follow may be one that is held back, or repeated.
     const auto later = requests.queries.begin() + static_cast<std::ptrdiff_t>(queries_left_);
     std::vector<Requests::Query> queries;
-    for (EntryReads::Read& read : std::exchange(reads, {})) {
+    for (EntryRead& read : std::exchange(reads, {})) {
       queries.push_back(query_for(std::move(read)));
     }
     requests.queries.insert(later, queries.begin(), queries.end());
   }
   names_under_way_ |= std::exchange(next_names_, {});
-  for (const EntryReads::Read& read : reads) {
+  for (const EntryRead& read : reads) {
     names_under_way_[bit_of(read.query.name)] = true;  // so that no later read passes it
   }
   return reads;
@@ -285,7 +285,7 @@ void GroupCommit::serve_in_turns(Calls& calls) {
   });
 }
 
-void GroupCommit::gather(EntryReads::Read read) {
+void GroupCommit::gather(EntryRead read) {
   if (gathered_reads_.add(std::move(read))) {
     serve_in_turns(gathered_reads_);
   }
@@ -335,7 +335,7 @@ void GroupCommit::keep_due_at_once(std::vector<std::string> names,
                                    Callback<std::vector<std::string>> done) {
   if (reader_ != nullptr) {
     reader_->keep_due_at_once(std::move(names), std::move(done));
-  } else if (due_lookups_.add(std::move(names), std::move(done))) {
+  } else if (due_lookups_.add({std::move(names), std::move(done)})) {
     serve_in_turns(due_lookups_);
   }
 }
@@ -501,7 +501,7 @@ base::TimePoint GroupCommit::gathers_until() const {
 
 base::Duration GroupCommit::commit() {
   Requests requests;
-  std::vector<EntryReads::Read> free_reads;
+  std::vector<EntryRead> free_reads;
   {
     base::MutexLock lock(mutex_);
     std::swap(requests, next_);
@@ -518,7 +518,7 @@ base::Duration GroupCommit::commit() {
     opens_under_way_ = requests.opens.size();
     under_way_since_ = requests.since = std::min(under_way_since_, requests.since);
   }
-  for (EntryReads::Read& read : free_reads) {
+  for (EntryRead& read : free_reads) {
     reader_->gather(std::move(read));
   }
   last_batch_ = requests.size();

@@ -18,8 +18,7 @@
 #include "store/commit_pace.hpp"
 #include "store/commit_pipeline.hpp"
 #include "store/commit_requests.hpp"
-#include "store/due_lookups.hpp"
-#include "store/entry_reads.hpp"
+#include "store/gathered_calls.hpp"
 #include "store/large_saves.hpp"
 #include "store/refused_holders.hpp"
 #include "store/state_table.hpp"
@@ -115,10 +114,9 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   /// Returns whether `wake` has to be called.
   [[nodiscard]] bool end_gathering() TROUPE_REQUIRES(mutex_);
   [[nodiscard]] std::size_t bit_of(const std::string& name) const;
-  [[nodiscard]] Requests::Query query_for(EntryReads::Read read);
-  [[nodiscard]] std::vector<EntryReads::Read> take_free_reads(Requests& requests)
-      TROUPE_REQUIRES(mutex_);
-  void gather(EntryReads::Read read);
+  [[nodiscard]] Requests::Query query_for(EntryRead read);
+  [[nodiscard]] std::vector<EntryRead> take_free_reads(Requests& requests) TROUPE_REQUIRES(mutex_);
+  void gather(EntryRead read);
   template <class Calls>
   void serve_in_turns(Calls& calls);
   void count_marks(StateTable::MarkCount so_far, const Callback<base::MarkSums>& done);
@@ -154,8 +152,8 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   LargeSaves large_{*table_, clock_};
   CommitPipeline pipeline_{*table_, clock_};
   RefusedHolders refused_;
-  DueLookups due_lookups_;
-  EntryReads gathered_reads_;  ///< of a reader
+  GatheredCalls<DueLookups> due_lookups_;
+  GatheredCalls<EntryReads> gathered_reads_;  ///< of a reader
   std::size_t last_batch_ = 0;
   std::size_t reserved_ = 0;  ///< requests, for which the next batch has room
   std::uint32_t skipped_tidies_ = 0;
@@ -168,7 +166,7 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   Names next_names_ TROUPE_GUARDED_BY(mutex_);
   Names names_under_way_ TROUPE_GUARDED_BY(mutex_);
   /// They follow requests that are under way, but none of `next_`.
-  std::vector<EntryReads::Read> early_reads_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<EntryRead> early_reads_ TROUPE_GUARDED_BY(mutex_);
   /// The last commit has left no request for a later one.
   bool is_settled_ TROUPE_GUARDED_BY(mutex_) = true;
   std::size_t queries_left_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< by it, at the front of `next_`
