@@ -65,19 +65,6 @@ template <std::size_t piece>
   return table.count;
 }
 
-/// A name that is listed twice has one value, which goes to the first field. Both count as given.
-[[gnu::cold]] std::size_t find_repeated_field(const ReadTable& table, std::string_view key,
-                                              bool* were_given) {
-  std::size_t first = table.count;
-  for (std::size_t i = table.count; i-- > 0;) {
-    if (table.names[i] == key) {
-      were_given[i] = true;
-      first = i;
-    }
-  }
-  return first;
-}
-
 [[gnu::always_inline]] inline bool read_first_fields(WireReader& in, const ReadTable& table,
                                                      void* const* fields, std::size_t count) {
   const ReadValue* const readers = table.readers;
@@ -271,7 +258,7 @@ struct StructCodec::ShortForms {
       entries = count;
     }
     const std::byte* const header = in.at_;
-    if (table.repeats_a_name || table.follows_each_key || table.count >= 64) [[unlikely]] {
+    if (table.follows_each_key || table.count >= 64) [[unlikely]] {
       return read_rest(in, table, fields, {header, entries, 0});
     }
     std::uint64_t given = 0;
@@ -299,7 +286,7 @@ struct StructCodec::ShortForms {
     return true;
   }
 
-  /// Also handles former, repeated, unknown and missing fields.
+  /// Also handles former, unknown and missing fields.
   [[gnu::noinline]] static bool read_rest(WireReader& in, const ReadTable& table,
                                           void* const* fields, Rest rest) {
     // The program's own struct gives this size, never the bytes.
@@ -316,8 +303,7 @@ struct StructCodec::ShortForms {
       }
       const bool is_former = table.follow != nullptr && table.follow(in, key, were_given);
       has_former |= is_former;
-      const std::size_t at = table.repeats_a_name ? find_repeated_field(table, key, were_given)
-                                                  : find_listed_field(table, key, next);
+      const std::size_t at = find_listed_field(table, key, next);
       if (at != table.count) {
         were_given[at] = true;
         next = at + 1;

@@ -26,7 +26,7 @@ struct NumberTable {
     const std::vector readers(names.size(), &detail::BuiltinCodec<int>::read);
     const std::vector kinds(names.size(), &detail::KindOfField<int>::kind);
     return detail::StructCodec::read(
-        in, {names.size(), names.data(), readers.data(), kinds.data(), "Numbers", nullptr, false},
+        in, {names.size(), names.data(), readers.data(), kinds.data(), "Numbers", nullptr},
         addresses.data());
   }
 
