@@ -20,7 +20,7 @@ troupe_module(base
     wire/field_types.cpp wire/struct_codec.cpp
     wire/former_fields.cpp wire/losses.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
-    cgroup.cpp log_journal.cpp wire/whole_floats.cpp wire/read_notes.cpp wire/same_value.cpp
+    cgroup.cpp log_journal.cpp wire/whole_floats.cpp wire/same_value.cpp
   TESTS
     backoff.test.cpp clock.test.cpp cluster_release.test.cpp either.test.cpp errors.test.cpp
     line_writer.test.cpp log.test.cpp log_hook.test.cpp mutex.test.cpp

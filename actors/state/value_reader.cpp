@@ -198,9 +198,7 @@ class NoteWalk {
         }
         break;
       case Noted::merged_elements: changes.add({path_, Change::deduplicated}); break;
-      case Noted::rounded_time:
-      case Noted::rounded_to_double:
-      case Noted::rounded_to_float: changes.add({path_, Change::rounded}); break;
+      case Noted::rounded: changes.add({path_, Change::rounded}); break;
       // Only the type tells that -28 and 228 are one char, so a comparison needs this build's.
       case Noted::other_sign:
         edits_[value.data()] = {value.size(), base::to_wire(std::stoll(note.name))};

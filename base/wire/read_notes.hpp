@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -25,7 +26,9 @@ struct ReadNotes {
     bool is_dropped = false;                        ///< an unknown field that `former_fields` lists
   };
 
-  [[nodiscard]] bool has(WireReader::Note kind) const;
+  [[nodiscard]] bool has(WireReader::Note kind) const {
+    return std::ranges::find(all, kind, &Note::kind) != all.end();
+  }
 
   std::vector<Note> all;
 };

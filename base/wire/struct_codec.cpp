@@ -327,8 +327,11 @@ struct StructCodec::ShortForms {
       }
     }
     in.leave();
-    if (in.notes != nullptr) {
-      in.note_missing(rest.header, table, were_given);
+    for (std::size_t i = 0; in.notes != nullptr && i < table.count; ++i) {
+      if (!were_given[i]) {
+        in.notes->all.push_back({WireReader::Note::missing_field, rest.header,
+                                 std::string{table.names[i]}, table.struct_name, table.kinds[i]});
+      }
     }
     return !in.is_guarded ||
            ((!has_former || check_former_values(in, {rest.header, in.at_}, in.limits_, table)) &&

@@ -289,7 +289,7 @@ bool detail::read_count(WireReader& in, long double& count, const TimeType& type
       count = time.in_unit(type.num, type.den);
       if (type.float_digits == std::numeric_limits<float>::digits &&
           std::abs(static_cast<float>(count) - count) > 0) {
-        in.note(WireReader::Note::rounded_time, in.position());
+        in.note(WireReader::Note::rounded, in.position());
       }
       return true;
     }
@@ -316,7 +316,7 @@ bool detail::fit_time(WireReader& in, long double& count, const TimeType& type,
     in.note(WireReader::Note::cut_time, in.position());
   } else if (type.float_digits != 0 && !holds_ns &&
              std::abs(TimeCount{fitted.count, type.num, type.den}.ns() - ns) >= 1) {
-    in.note(WireReader::Note::rounded_time, in.position());
+    in.note(WireReader::Note::rounded, in.position());
   }
   return true;
 }

@@ -154,14 +154,14 @@ template <class Number>
   if (static_cast<double>(size) == static_cast<long double>(size)) {
     return true;
   }
-  in.note(WireReader::Note::rounded_to_double, in.position());
+  in.note(WireReader::Note::rounded, in.position());
   return in.notes != nullptr || in.fail("a number that a double holds. Make the field an integer");
 }
 
 /// A fraction stands for the nearest float, because JSON and Python have no other way to write
 /// that. So does 1e11, which is the shortest text of its float. But 16777217 is not 16777216.
 [[gnu::cold, gnu::noinline]] bool note_rounding(WireReader& in, double number, float value) {
-  in.note(WireReader::Note::rounded_to_float, in.position());
+  in.note(WireReader::Note::rounded, in.position());
   return in.notes != nullptr || std::abs(number) > 0x1p53 || number != std::trunc(number) ||
          fmt::format("{}", number) == fmt::format("{}", value) ||
          in.fail(fmt::format("a number that a float holds, got {}. Make the field a double", number));
@@ -231,16 +231,6 @@ Error WireReader::error() const {
 void WireReader::note(Note kind, const std::byte* at, std::string_view name) const {
   if (notes != nullptr) {
     notes->all.push_back({kind, at, std::string{name}});
-  }
-}
-
-void WireReader::note_missing(const std::byte* at, const detail::ReadTable& table,
-                              const bool* were_given) const {
-  for (std::size_t i = 0; i < table.count; ++i) {
-    if (!were_given[i]) {
-      notes->all.push_back({Note::missing_field, at, std::string{table.names[i]},
-                            table.struct_name, table.kinds[i]});
-    }
   }
 }
 
