@@ -46,19 +46,10 @@ constexpr auto all_kinds = [] {
 constinit const std::array<Kind, 256> WireReader::kinds = all_kinds;
 
 std::string_view to_string(WireReader::Kind kind) {
-  switch (kind) {
-    case Kind::nil: return "nil";
-    case Kind::boolean: return "bool";
-    case Kind::integer: return "int";
-    case Kind::floating: return "float";
-    case Kind::text: return "string";
-    case Kind::binary: return "bytes";
-    case Kind::array: return "list";
-    case Kind::map: return "map";
-    case Kind::extension: return "extension";
-    case Kind::end: return "the end of the bytes";
-  }
-  return "nothing";
+  constexpr std::array<std::string_view, 10> names{
+      "nil",   "bool", "int", "float",     "string",
+      "bytes", "list", "map", "extension", "the end of the bytes"};
+  return names.at(static_cast<std::size_t>(kind));
 }
 
 namespace {
@@ -213,9 +204,7 @@ template <class T>
 
 bool WireReader::fail_inside(std::string_view name) {
   fail("another value");  // if the codec of the value did not say more
-  std::string place = "/";
-  place += name;
-  failure_->place.insert(0, place);
+  failure_->place.insert(0, fmt::format("/{}", name));
   return false;
 }
 
@@ -402,30 +391,18 @@ bool WireReader::enter_array(std::uint32_t& count) { return enter(Kind::array, "
 bool WireReader::enter_map(std::uint32_t& count) { return enter(Kind::map, "map", 2, count); }
 
 bool WireReader::skip() {
+  Source source{at_, end_};
+  std::uint64_t bits = 0;
+  bool is_negative = false;
+  ByteView bytes;
   std::uint32_t count = 0;
   switch (peek()) {
-    case Kind::nil: return nil();
-    case Kind::boolean: {
-      bool ignored = false;
-      return boolean(ignored);
-    }
-    case Kind::integer: {
-      std::uint64_t ignored = 0;
-      bool is_negative = false;
-      return Source{at_, end_}.integer(ignored, is_negative) || fail(more_bytes);
-    }
-    case Kind::floating: {
-      double ignored = 0;
-      return floating(ignored);
-    }
-    case Kind::text: {
-      std::string_view ignored;
-      return text(ignored);
-    }
-    case Kind::binary: {
-      ByteView ignored;
-      return binary(ignored);
-    }
+    case Kind::nil:
+    case Kind::boolean: ++at_; return true;
+    case Kind::integer: return source.integer(bits, is_negative) || fail(more_bytes);
+    case Kind::floating: return source.number(0xC8, source.first(), bits) || fail(more_bytes);
+    case Kind::text: return source.bytes(0xD9, bytes) || fail(more_bytes);
+    case Kind::binary: return binary(bytes);
     case Kind::array:
       if (!enter_array(count)) {
         return false;
