@@ -27,25 +27,6 @@ constexpr char unsigned_head = '\xCF';
 constexpr std::size_t wide_number_bytes = 9;
 constexpr int text_digits_max = 21;
 
-/// Reads nanoseconds, or a text that `parse` understands.
-template <class Value, class Parse>
-bool read_ns(WireReader& in, Value& value, Parse parse, std::string_view expected) {
-  if (in.peek() == WireReader::Kind::text) {
-    std::string_view text;
-    const auto parsed = in.text(text) ? parse(text) : std::nullopt;
-    value = parsed.value_or(Value{});
-    return parsed || in.fail(expected);
-  }
-  if (in.peek() == WireReader::Kind::floating) {  // 2.0 hardly means nanoseconds
-    return in.fail(std::string{expected} + ", got float");
-  }
-  using Limits = std::numeric_limits<std::int64_t>;
-  std::int64_t ns = 0;
-  const bool ok = in.signed_integer(ns, Limits::min(), Limits::max());
-  value = Value{Duration{ns}};
-  return ok;
-}
-
 bool fits_ns(long double ns) {
   return ns >= -0x1p63L && ns < 0x1p63L;
 }
@@ -143,15 +124,14 @@ bool read_count_list(WireReader& in, TimeCount& time) {
   return true;
 }
 
-template <auto parse>
-auto parse_time_or_date(std::string_view text) {
-  const auto time = parse(text);
-  return time ? time : parse(with_midnight(text));
+std::optional<TimeCount> parse_time_or_date(std::string_view text) {
+  const auto time = parse_far_time(text);
+  return time ? time : parse_far_time(with_midnight(text));
 }
 
 bool read_count_text(WireReader& in, TimeCount& time, const TimeType& type) {
   std::string_view text;
-  const auto parse = type.is_point ? &parse_time_or_date<parse_far_time> : &parse_far_duration;
+  const auto parse = type.is_point ? &parse_time_or_date : &parse_far_duration;
   const auto read = in.text(text) ? parse(text) : std::nullopt;
   if (!read) {
     return in.fail(type.is_point ? a_time : a_duration);
@@ -263,7 +243,7 @@ bool detail::read_count(WireReader& in, long double& count, const TimeType& type
       return false;
     }
   } else if (Duration ns{}; in.peek() != WireReader::Kind::array) {
-    if (!read_duration(in, ns)) {
+    if (!read_ns(in, ns)) {
       return false;
     }
     time = of_ns(static_cast<long double>(ns.count()));
@@ -321,33 +301,22 @@ bool detail::fit_time(WireReader& in, long double& count, const TimeType& type,
   return true;
 }
 
-void write_duration(WireWriter& out, Duration value) {
+void detail::write_ns(WireWriter& out, Duration ns, bool is_point) {
   if (out.by_name) {
-    out.text(exact_text(value));
+    out.text(is_point ? exact_text(WallTime{ns}) : exact_text(ns));
   } else {
-    out.signed_integer(value.count());
+    out.signed_integer(ns.count());
   }
 }
 
-bool read_duration(WireReader& in, Duration& value) {
-  // In a stored job, a number alone means seconds.
-  const auto parse = [](std::string_view text) {
-    const auto time = parse_duration(text);
-    return time || !parse_far_duration(text) ? time : parse_duration(std::string{text} + "s");
-  };
-  return read_ns(in, value, parse, a_duration);
-}
-
-void write_time(WireWriter& out, WallTime value) {
-  if (out.by_name) {
-    out.text(exact_text(value));
-  } else {
-    out.signed_integer(value.time_since_epoch().count());
+bool detail::read_ns(WireReader& in, Duration& ns) {
+  if (in.peek() == WireReader::Kind::floating) {  // 2.0 hardly means nanoseconds
+    return in.fail(std::string{a_duration} + ", got float");
   }
-}
-
-bool read_time(WireReader& in, WallTime& value) {
-  return read_ns(in, value, parse_time_or_date<parse_time>, a_time);
+  std::int64_t count = 0;
+  const bool ok = in.signed_integer(count, INT64_MIN, INT64_MAX);
+  ns = Duration{count};
+  return ok;
 }
 
 }  // namespace troupe::base

@@ -15,11 +15,6 @@
 
 namespace troupe::base {
 
-void write_duration(WireWriter& out, Duration value);
-[[nodiscard]] bool read_duration(WireReader& in, Duration& value);
-void write_time(WireWriter& out, WallTime value);
-[[nodiscard]] bool read_time(WireReader& in, WallTime& value);
-
 /// A time or a duration that nanoseconds cannot hold. It is a list on the wire: its count, and its
 /// unit as a fraction of a second. In messages that list has needlessly wide headers, so that a
 /// reader without a schema can tell it from three numbers.
@@ -47,6 +42,10 @@ struct TimeType {
   bool is_point = false;
 };
 
+/// A time since 1970, or a duration. By name it is a text.
+void write_ns(WireWriter& out, Duration ns, bool is_point);
+/// Reads no text.
+[[nodiscard]] bool read_ns(WireReader& in, Duration& ns);
 /// For a count that a cast to nanoseconds may change.
 void write_count(WireWriter& out, long double count, const TimeType& type);
 /// Reads any form, and any unit. Without WireReader::notes, it fails if the type would cut the value.
@@ -80,11 +79,11 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
     if constexpr (has_whole_ns && is_float) {
       constexpr std::int64_t unit_ns = std::ratio_divide<typename D::period, std::nano>::num;
       if (const auto ns = FloatCount<Rep>::exact_ns(length.count(), unit_ns)) {
-        return is_point ? write_time(out, WallTime{*ns}) : write_duration(out, *ns);
+        return write_ns(out, *ns, is_point);
       }
     } else if constexpr (has_whole_ns) {
       if (const Duration ns = to_ns(length); std::chrono::duration_cast<D>(ns) == length) {
-        return is_point ? write_time(out, WallTime{ns}) : write_duration(out, ns);
+        return write_ns(out, ns, is_point);
       }
     }
     if constexpr (std::is_arithmetic_v<Rep> && sizeof(Rep) > 8) {
@@ -98,7 +97,7 @@ class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
     if (has_whole_ns && type.float_digits == 0 && in.peek() == WireReader::Kind::integer &&
         in.notes == nullptr && !in.is_guarded) {
       Duration ns{};  // the usual case between nodes needs no floating point
-      const bool ok = read_duration(in, ns);
+      const bool ok = read_ns(in, ns);
       const auto length = std::chrono::duration_cast<D>(ns);
       value = Value{length};
       if (!ok || to_ns(length) == ns) {
