@@ -30,21 +30,16 @@ struct CompactValue {
   }
 };
 
-template <class Encode>
-[[nodiscard]] CompactValue compact_by_name(const Encode& encode) {
+template <Serialisable T>
+[[nodiscard]] CompactValue to_compact_by_name(const T& value) {
   CompactValue compact;
   WireWriter writer;
   writer.by_name = true;
   writer.whole_floats = &compact.whole_floats;
   writer.char_spans = &compact.char_spans;
-  encode(writer);
+  wire_encode(writer, value);
   compact.bytes = writer.take();
   return compact;
-}
-
-template <Serialisable T>
-[[nodiscard]] CompactValue to_compact_by_name(const T& value) {
-  return compact_by_name([&](WireWriter& out) { wire_encode(out, value); });
 }
 
 /// Does not depend on msgpack-cxx. -0.0 stays a float.
