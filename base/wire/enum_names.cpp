@@ -43,72 +43,58 @@ class NameReplacer {
                  : copy(field, inner, maps);
     }
     if (outer == "list" && given == Wire::array) {
-      return copy_list([&](std::uint32_t) { return copy(field, inner, maps); });
+      return copy_members(nullptr, [&](auto, auto) { return copy(field, inner, maps); });
     }
     if (outer == "map" && given == Wire::map) {
-      return copy_map(field.enum_at(maps + 1),
-                      [&](std::string_view) { return copy(field, inner, maps + 1); });
+      return copy_members(field.enum_at(maps + 1),
+                          [&](auto, auto) { return copy(field, inner, maps + 1); });
     }
     if (const auto one = std::ranges::find(structs_, type, &StructSchema::name);
-        one != structs_.end()) {
+        one != structs_.end() && (given == Wire::array || given == Wire::map)) {
       return copy_struct(one->fields);
     }
     const EnumSchema* const schema = inner.empty() ? field.enum_at(0) : nullptr;
     return schema != nullptr && given == Wire::text ? replace(*schema, type) : copy_as_it_is();
   }
   bool copy_struct(const std::vector<FieldSchema>& fields) {
-    const auto copy_field = [&](auto field) {
+    const bool is_map = in_.peek() == Wire::map;
+    return copy_members(nullptr, [&](std::uint32_t index, std::string_view name) {
+      const auto field = is_map ? std::ranges::find(fields, name, &FieldSchema::name)
+                                : std::ranges::next(fields.begin(), index, fields.end());
       return field == fields.end() ? copy_as_it_is() : copy(*field, field->type, 0);
-    };
-    if (in_.peek() == Wire::array) {
-      return copy_list([&](std::uint32_t i) {
-        return copy_field(i < fields.size() ? fields.begin() + i : fields.end());
-      });
-    }
-    return in_.peek() != Wire::map
-               ? copy_as_it_is()
-               : copy_map(nullptr, [&](std::string_view name) {
-                   return copy_field(std::ranges::find(fields, name, &FieldSchema::name));
-                 });
+    });
   }
-  template <class CopyElement>
-  bool copy_list(const CopyElement& copy_element) {
+  /// Of a list or a map. `copy_value` gets the index, and the key if that is a text.
+  template <class CopyValue>
+  bool copy_members(const EnumSchema* keys, const CopyValue& copy_value) {
+    const bool is_map = in_.peek() == Wire::map;
     std::uint32_t count = 0;
-    if (!in_.enter_array(count)) {
+    if (!(is_map ? in_.enter_map(count) : in_.enter_array(count))) {
       return false;
     }
-    out_.array(count);
+    is_map ? out_.map(count) : out_.array(count);
     for (std::uint32_t i = 0; i < count; ++i) {
-      if (!copy_element(i)) {
-        return inside(std::to_string(i));
+      std::string_view name;
+      if (is_map && !copy_key(keys, name)) {
+        return false;
+      }
+      if (!copy_value(i, name)) {
+        path_.insert(0, "/" + (is_map ? std::string{name} : std::to_string(i)));
+        return false;
       }
     }
     in_.leave();
     return true;
   }
-  template <class CopyValue>
-  bool copy_map(const EnumSchema* keys, const CopyValue& copy_value) {
-    std::uint32_t count = 0;
-    if (!in_.enter_map(count)) {
-      return false;
+  bool copy_key(const EnumSchema* keys, std::string_view& name) {
+    if (in_.peek() != Wire::text || !in_.text(name)) {
+      return copy_as_it_is();
     }
-    out_.map(count);
-    for (std::uint32_t i = 0; i < count; ++i) {
-      std::string_view name;
-      if (in_.peek() == Wire::text && in_.text(name)) {
-        const Result<std::string> key = key_of(keys, name);
-        if (!key.ok()) {
-          return fail(key.error());
-        }
-        out_.text(*key);
-      } else if (!copy_as_it_is()) {
-        return false;
-      }
-      if (!copy_value(name)) {
-        return inside(name);
-      }
+    const Result<std::string> key = key_of(keys, name);
+    if (!key.ok()) {
+      return fail(key.error());
     }
-    in_.leave();
+    out_.text(*key);
     return true;
   }
   bool replace(const EnumSchema& schema, std::string_view type) {
@@ -138,10 +124,6 @@ class NameReplacer {
   }
   bool fail(const Error& error) {
     problem_ = error.context;
-    return false;
-  }
-  bool inside(std::string_view name) {
-    path_.insert(0, "/" + std::string{name});
     return false;
   }
 
