@@ -202,7 +202,8 @@ class Encoder {
     if (!number.ok()) {
       return fail(number.error().context);
     }
-    return type.kind == Kind::boolean ? boolean(Value{*number != 0}) : integer(type, Value{*number});
+    return type.kind == Kind::boolean ? boolean(Value{*number != 0})
+                                      : integer(type, Value{*number});
   }
   bool boolean(const Value& given) {
     const auto* flag = std::get_if<bool>(&given.data);
@@ -259,8 +260,9 @@ class Encoder {
     // As a node does for an integer. The limits are powers of two, so a double holds them exactly.
     const bool is_kept =
         std::holds_alternative<double>(given.data) ||
-        (number < 0x1p63 ? Value{static_cast<std::int64_t>(number)}
-                         : Value{number < 0x1p64 ? static_cast<std::uint64_t>(number) : 0}) == given;
+        (number < 0x1p63
+             ? Value{static_cast<std::int64_t>(number)}
+             : Value{number < 0x1p64 ? static_cast<std::uint64_t>(number) : 0}) == given;
     if (!is_kept) {
       return misfit("a number that a double holds", given);
     }
@@ -390,121 +392,83 @@ void write_untyped(base::WireWriter& out, const Value& value, WholeFloats whole)
       value.data);
 }
 
-bool read_integer(base::WireReader& in, Value& value) {
-  // Read a copy first, because a reader stays failed after an error.
-  base::WireReader attempt = in;
-  std::int64_t number = 0;
-  if (attempt.signed_integer(number, INT64_MIN, INT64_MAX)) {
-    in = attempt;
-    value = Value{number};
-    return true;
-  }
-  std::uint64_t large = 0;
-  if (!in.unsigned_integer(large, UINT64_MAX)) {
-    return false;
-  }
-  value = Value{large};
-  return true;
-}
-
 /// What a map may have as its keys.
 enum class MapKeys : std::uint8_t { texts, any };
 
-bool read_value(base::WireReader& in, Value& value, MapKeys keys);
+// These functions leave a failure in the reader, and their result then means nothing.
 
-bool read_list(base::WireReader& in, Value& value, MapKeys keys) {
+template <class T>
+T read_plain(base::WireReader& in) {
+  T value{};
+  (void)base::wire_decode(in, value);
+  return value;
+}
+
+Value read_value(base::WireReader& in, MapKeys keys);
+
+Value read_list(base::WireReader& in, MapKeys keys) {
   if (const auto time = base::read_far_time(in)) {
-    value = Value{time->text()};
-    return true;
+    return time->text();
   }
   std::uint32_t count = 0;
-  if (!in.enter_array(count)) {
-    return false;
-  }
   Value::List list;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    if (!read_value(in, list.emplace_back(), keys)) {
-      return in.fail_inside(std::to_string(i));
-    }
+  for (bool ok = in.enter_array(count); ok && count > 0; --count) {
+    list.push_back(read_value(in, keys));
+    ok = !in.failed() || in.fail_inside(std::to_string(list.size() - 1));
   }
   in.leave();
-  value = Value{std::move(list)};
-  return true;
+  return list;
 }
 
-bool read_map(base::WireReader& in, Value& value, MapKeys keys) {
+std::string read_name(base::WireReader& in, MapKeys keys) {
+  if (keys == MapKeys::texts || in.peek() == base::WireReader::Kind::text) {
+    return read_plain<std::string>(in);
+  }
+  const Value key = read_value(in, MapKeys::texts);  // or escapes would double at each level
+  return key.text() != nullptr ? *key.text() : to_json(key);
+}
+
+Value read_map(base::WireReader& in, MapKeys keys) {
   std::uint32_t count = 0;
-  if (!in.enter_map(count)) {
-    return false;
-  }
   Value::Object fields;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    auto& field = fields.emplace_back();
-    if (std::string_view name;
-        keys == MapKeys::texts || in.peek() == base::WireReader::Kind::text) {
-      if (!in.text(name)) {
-        return false;
-      }
-      field.name = name;
-    } else if (Value key;
-               read_value(in, key, MapKeys::texts)) {  // or escapes would double at each level
-      field.name = key.text() != nullptr ? *key.text() : to_json(key);
-    } else {
-      return false;
+  for (bool ok = in.enter_map(count); ok && count > 0; --count) {
+    std::string name = read_name(in, keys);
+    if (in.failed()) {
+      break;
     }
-    if (!read_value(in, field.value, keys)) {
-      return in.fail_inside(field.name);
-    }
+    fields.push_back({std::move(name), read_value(in, keys)});
+    ok = !in.failed() || in.fail_inside(fields.back().name);
   }
   in.leave();
-  value = Value{std::move(fields)};
-  return true;
+  return fields;
 }
 
-bool read_value(base::WireReader& in, Value& value, MapKeys keys) {
+Value read_value(base::WireReader& in, MapKeys keys) {
   using Wire = base::WireReader::Kind;
-  bool flag = false;
-  double real = 0;
-  std::string_view text;
-  base::ByteView bytes;
+  constexpr std::byte uint64_head{0xCF};  // each other integer fits a signed one
   switch (in.peek()) {
-    case Wire::nil: value = Value{}; return in.nil();
-    case Wire::boolean:
-      if (!in.boolean(flag)) return false;
-      value = Value{flag};
-      return true;
-    case Wire::integer: return read_integer(in, value);
-    case Wire::floating:
-      if (!in.floating(real)) return false;
-      value = value_of(real);
-      return true;
-    case Wire::text:
-      if (!in.text(text)) return false;
+    case Wire::boolean: return read_plain<bool>(in);
+    case Wire::integer:
+      return in.remaining().front() == uint64_head ? Value{read_plain<std::uint64_t>(in)}
+                                                   : Value{read_plain<std::int64_t>(in)};
+    case Wire::floating: return value_of(read_plain<double>(in));
+    case Wire::text: {
+      auto text = read_plain<std::string>(in);
       // JSON has only one null for all levels of nested optionals.
-      value =
-          text.starts_with(base::detail::inner_empty_prefix) ? Value{} : Value{std::string{text}};
-      return true;
-    case Wire::binary:
-      if (!in.binary(bytes)) return false;
-      value = Value{to_base64(bytes)};
-      return true;
-    case Wire::array: return read_list(in, value, keys);
-    case Wire::map: return read_map(in, value, keys);
-    case Wire::extension:
-    case Wire::end: break;
+      return text.starts_with(base::detail::inner_empty_prefix) ? Value{} : Value{std::move(text)};
+    }
+    case Wire::binary: return to_base64(read_plain<base::Bytes>(in));
+    case Wire::array: return read_list(in, keys);
+    case Wire::map: return read_map(in, keys);
+    default: (void)in.skip(); return {};  // nil, or else it fails
   }
-  return in.skip();
 }
 
 base::Result<Value> decode_whole(base::ByteView body, MapKeys keys) {
   base::WireReader reader{body};
-  Value value;
-  if (!read_value(reader, value, keys)) {
-    return reader.error();
-  }
-  if (!reader.at_end()) {
-    return base::Error{base::Errc::malformed,
-                       std::to_string(reader.remaining_bytes()) + " bytes too many"};
+  Value value = read_value(reader, keys);
+  if (reader.failed() || !reader.at_end()) {
+    return base::detail::error_of_whole(reader, !reader.failed());
   }
   return value;
 }
@@ -531,7 +495,8 @@ std::string described(const Structs& structs, std::string_view name, int depth) 
   if (base::detail::is_tuple_name(name)) {
     std::string list;
     for (const auto& field : schema->fields) {
-      list.append(list.empty() ? "" : ", ").append(described(structs, shown_type(field), depth - 1));
+      list.append(list.empty() ? "" : ", ")
+          .append(described(structs, shown_type(field), depth - 1));
     }
     return fmt::format("[{}]", list);
   }
@@ -593,7 +558,8 @@ bool has_request_id(const Value& payload, std::string_view once, const Structs& 
   if (id != nullptr && id->text() != nullptr && !has_text_id(structs, name, once)) {
     return parse_integer(*id->text()).value_or(0) != Value{0};
   }
-  return id != nullptr && *id != Value{} && *id != Value{0} && *id != Value{0.0} && *id != Value{""};
+  return id != nullptr && *id != Value{} && *id != Value{0} && *id != Value{0.0} &&
+         *id != Value{""};
 }
 
 std::string_view field_type(const Structs& structs, std::string_view name, std::string_view field) {
