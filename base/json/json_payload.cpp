@@ -42,6 +42,18 @@ Value value_of(double number) {
   return Value{number};
 }
 
+/// A long double holds each integer of 64 bits.
+std::optional<long double> exact_number(const Value& value) {
+  if (const auto* whole = std::get_if<std::int64_t>(&value.data)) {
+    return *whole;
+  }
+  if (const auto* large = std::get_if<std::uint64_t>(&value.data)) {
+    return *large;
+  }
+  const auto* real = std::get_if<double>(&value.data);
+  return real != nullptr ? std::optional<long double>{*real} : std::nullopt;
+}
+
 const base::StructSchema* find_struct(const Structs& structs, std::string_view name) {
   const auto found = std::ranges::find(structs, name, &base::StructSchema::name);
   return found == structs.end() ? nullptr : &*found;
@@ -74,8 +86,7 @@ class Encoder {
   bool structure(std::string_view name, const Value& value) {
     const auto* schema = find_struct(structs_, name);
     if (schema == nullptr && name == "any") {
-      write_untyped(writer_, value, WholeFloats::as_floats);
-      return true;
+      return plain(value);
     }
     if (schema == nullptr) {
       return broken("no fields known of '" + std::string{name} + "'");
@@ -113,6 +124,11 @@ class Encoder {
   }
 
  private:
+  /// Writes a value as it is.
+  bool plain(const Value& given) {
+    write_untyped(writer_, given, WholeFloats::as_floats);
+    return true;
+  }
   bool member(const base::FieldSchema& field, const Value& given) {
     const auto type = parse_type(field.type);
     if (!type.ok()) {
@@ -145,7 +161,7 @@ class Encoder {
       case Kind::integer:
         return is_name(given) ? enumerator(type, *given.text()) : integer(type, given);
       case Kind::floating: return floating(type, given);
-      case Kind::text: return text(given);
+      case Kind::text: return given.text() != nullptr ? plain(given) : misfit("string", given);
       case Kind::bytes: return bytes(given);
       case Kind::duration: return duration(given);
       case Kind::time: return time(given);
@@ -155,11 +171,7 @@ class Encoder {
       case Kind::structure: return structure(type.name, given);
       case Kind::optional: break;
     }
-    if (!given.is_null()) {
-      return value(type.inner.at(0), given);
-    }
-    writer_.nil();
-    return true;
+    return given.is_null() ? plain(given) : value(type.inner.at(0), given);
   }
 
   bool duration(const Value& given) {
@@ -169,7 +181,7 @@ class Encoder {
     const auto read = given.text() != nullptr ? base::parse_duration(*given.text()) : std::nullopt;
     if (!read && context_.field->is_far && given.text() &&
         base::parse_far_duration(*given.text())) {
-      return text(given);
+      return plain(given);
     }
     if (!read) {
       return misfit("duration, such as \"1.5s\"", given);
@@ -206,12 +218,7 @@ class Encoder {
                                       : integer(type, Value{*number});
   }
   bool boolean(const Value& given) {
-    const auto* flag = std::get_if<bool>(&given.data);
-    if (flag == nullptr) {
-      return misfit("bool", given);
-    }
-    writer_.boolean(*flag);
-    return true;
+    return std::holds_alternative<bool>(given.data) ? plain(given) : misfit("bool", given);
   }
   bool integer(const TypeText& type, const Value& given) {
     // JavaScript cannot write all of these as numbers.
@@ -225,20 +232,14 @@ class Encoder {
                  ? integer(type, Value{static_cast<std::int64_t>(*real)})
                  : misfit("int without a point or an exponent, which lose digits here", given);
     }
-    if (const auto* number = std::get_if<std::int64_t>(&given.data)) {
-      if (*number >= type.min && std::cmp_less_equal(*number, type.max)) {
-        writer_.signed_integer(*number);
-        return true;
-      }
-    } else if (const auto* large = std::get_if<std::uint64_t>(&given.data)) {
-      if (*large <= type.max) {
-        writer_.unsigned_integer(*large);
-        return true;
-      }
-    } else {
+    const auto number = exact_number(given);
+    if (!number || std::holds_alternative<double>(given.data)) {
       return misfit(to_string(type), given);
     }
-    return misfit(fmt::format("int between {} and {}", type.min, type.max), given);
+    if (*number < type.min || *number > type.max) {
+      return misfit(fmt::format("int between {} and {}", type.min, type.max), given);
+    }
+    return plain(given);
   }
   bool floating(const TypeText& type, const Value& given) {
     for (const auto& [name, number] : named_floats) {
@@ -247,23 +248,12 @@ class Encoder {
         return true;
       }
     }
-    double number = 0;
-    if (const auto* real = std::get_if<double>(&given.data)) {
-      number = *real;
-    } else if (const auto* whole = std::get_if<std::int64_t>(&given.data)) {
-      number = static_cast<double>(*whole);
-    } else if (const auto* large = std::get_if<std::uint64_t>(&given.data)) {
-      number = static_cast<double>(*large);
-    } else {
+    const auto exact = exact_number(given);
+    if (!exact) {
       return misfit(to_string(type), given);
     }
-    // As a node does for an integer. The limits are powers of two, so a double holds them exactly.
-    const bool is_kept =
-        std::holds_alternative<double>(given.data) ||
-        (number < 0x1p63
-             ? Value{static_cast<std::int64_t>(number)}
-             : Value{number < 0x1p64 ? static_cast<std::uint64_t>(number) : 0}) == given;
-    if (!is_kept) {
+    const auto number = static_cast<double>(*exact);
+    if (__builtin_islessgreater(number, *exact)) {  // as a node does for an integer
       return misfit("a number that a double holds", given);
     }
     if (std::abs(number) > type.float_max) {
@@ -271,13 +261,6 @@ class Encoder {
                     given);
     }
     writer_.floating(number);
-    return true;
-  }
-  bool text(const Value& given) {
-    if (given.text() == nullptr) {
-      return misfit("string", given);
-    }
-    writer_.text(*given.text());
     return true;
   }
   bool bytes(const Value& given) {
