@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <sys/timerfd.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -10,6 +9,7 @@
 
 #include "base/check.hpp"
 #include "base/clock.hpp"
+#include "base/descriptor.hpp"
 
 namespace troupe::base {
 
@@ -21,18 +21,16 @@ struct AlarmParts {
   /// Unlike the timeout of a wait, a timerfd changes without waking the thread that waits for it.
   class Timer {
    public:
-    Timer() { TROUPE_CHECK(file_ >= 0, "no descriptor for a timerfd"); }
-    ~Timer() { ::close(file_); }
-    Timer(const Timer&) = delete;
-    Timer& operator=(const Timer&) = delete;
+    Timer() { TROUPE_CHECK(file_.number() >= 0, "no descriptor for a timerfd"); }
 
     /// Zero stops the timer. Each call also discards an earlier expiry.
     void set(Duration delay) const {
       const itimerspec time{.it_interval = {}, .it_value = to_timespec(delay)};
-      TROUPE_CHECK(::timerfd_settime(file_, 0, &time, nullptr) == 0, "a timerfd takes no time");
+      TROUPE_CHECK(::timerfd_settime(file_.number(), 0, &time, nullptr) == 0,
+                   "a timerfd takes no time");
     }
     [[nodiscard]] bool wait_for(Duration longest) const {
-      pollfd file{.fd = file_, .events = POLLIN, .revents = 0};
+      pollfd file{.fd = file_.number(), .events = POLLIN, .revents = 0};
       const timespec timeout = to_timespec(longest);
       return ::ppoll(&file, 1, &timeout, nullptr) == 1;
     }
@@ -43,7 +41,7 @@ struct AlarmParts {
       return {.tv_sec = time / second, .tv_nsec = (time % second).count()};
     }
 
-    const int file_ = ::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    const Descriptor file_{::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)};
   };
 };
 

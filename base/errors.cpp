@@ -39,12 +39,7 @@ std::string_view to_string(Errc code) {
 }
 
 std::string Error::text() const {
-  std::string result{to_string(code)};
-  if (!context.empty()) {
-    result += ": ";
-    result += context;
-  }
-  return result;
+  return fmt::format("{}{}{}", to_string(code), context.empty() ? "" : ": ", context);
 }
 
 }  // namespace troupe::base

@@ -192,10 +192,6 @@ LogTap* LogTap::set(LogTap* tap) {
   return std::exchange(log_tap, tap);
 }
 
-void Log::write(LogLevel level, std::string_view part, std::string_view message) {
-  write(level, part, message, {});
-}
-
 void Log::write(LogLevel level, std::string_view part, std::string_view message,
                 std::initializer_list<Field> fields) {
   const LogLine raw = line_of_now(level, part, message);

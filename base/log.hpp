@@ -19,15 +19,13 @@ struct Log {
   /// From now on no line is dropped because its reader is slow. For a process whose reader is a node.
   static void wait_for_reader();
   [[nodiscard]] static bool enabled(LogLevel level);
-  /// `part` is the folder that logs, such as "transport".
-  static void write(LogLevel level, std::string_view part, std::string_view message);
   struct Field {
     std::string_view name;
     std::string_view value;
   };
-  /// Leaves out empty fields.
+  /// `part` is the folder that logs, such as "transport". Leaves out empty fields.
   static void write(LogLevel level, std::string_view part, std::string_view message,
-                    std::initializer_list<Field> fields);
+                    std::initializer_list<Field> fields = {});
 };
 
 template <class... Args>

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -21,18 +22,11 @@ inline constexpr std::uint8_t outcome_count = 9;
 
 /// The outcome's name as in the enumeration.
 [[nodiscard]] constexpr std::string_view to_string(Outcome outcome) {
-  switch (outcome) {
-    case Outcome::accepted: return "accepted";
-    case Outcome::mailbox_full: return "mailbox_full";
-    case Outcome::no_such_actor: return "no_such_actor";
-    case Outcome::stopped: return "stopped";
-    case Outcome::node_lost: return "node_lost";
-    case Outcome::expired: return "expired";
-    case Outcome::refused: return "refused";
-    case Outcome::undecodable: return "undecodable";
-    case Outcome::cancelled: return "cancelled";
-  }
-  return "refused";
+  constexpr std::array<std::string_view, outcome_count> names{
+      "accepted", "mailbox_full", "no_such_actor", "stopped",  "node_lost",
+      "expired",  "refused",      "undecodable",   "cancelled"};
+  const auto number = static_cast<std::size_t>(outcome);
+  return number < names.size() ? names.at(number) : "refused";
 }
 
 }  // namespace troupe::base
