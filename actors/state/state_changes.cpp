@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/state/unknown_fields.hpp"
+#include "base/text/characters.hpp"
 #include "base/wire/former_fields.hpp"
 
 namespace troupe::actors {
@@ -36,12 +37,6 @@ std::string former_line(const FieldChange& change, std::string_view now = {}) {
 }
 
 }  // namespace
-
-std::string shortened_path(const std::string& text) {
-  constexpr std::size_t half = 100;
-  return text.size() <= 3 * half ? text
-                                 : text.substr(0, half) + " ... " + text.substr(text.size() - half);
-}
 
 std::string FieldChange::text() const {
   constexpr std::string_view convert =
@@ -160,8 +155,9 @@ std::string StateChanges::doubts() const {
   int shown = 0;
   for (const FieldChange& change : all_) {
     if (change.is_doubt() && shown++ < shown_max) {
-      const FieldChange shorter{shortened_path(change.place), change.kind,
-                                shortened_path(change.other), change.owner};
+      // A path in a deep tree has thousands of parts.
+      const FieldChange shorter{base::abridged(change.place), change.kind,
+                                base::abridged(change.other), change.owner};
       if (!text.empty()) {
         text += text.ends_with(';') ? " " : ". ";
       }

@@ -13,9 +13,6 @@
 
 namespace troupe::actors {
 
-/// Leaves out the middle of a long text, because a path in a deep tree has thousands of parts.
-[[nodiscard]] std::string shortened_path(const std::string& text);
-
 /// What a class does with one field of a state that another version has stored.
 struct FieldChange {
   enum class Kind : std::uint8_t {
