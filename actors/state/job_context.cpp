@@ -12,6 +12,7 @@ namespace troupe::actors {
 
 namespace {
 
+/// The delay travels as a text, so that errors keep the fields that clients and stores know.
 std::string retry_after_text(base::Duration delay, std::string_view why) {
   const auto bounded = std::chrono::ceil<std::chrono::milliseconds>(
       std::clamp<base::Duration>(delay, std::chrono::milliseconds{1}, std::chrono::days{365}));
@@ -89,10 +90,5 @@ detail::JobState* detail::state_of_job(const JobContext& job) {
 
 RetryAfter::RetryAfter(base::WaitTime delay, std::string_view why)
     : std::runtime_error(retry_after_text(delay, why)) {}
-
-std::optional<base::Duration> RetryAfter::delay_in(std::string_view reason) {
-  const CodedReason coded = CodedReason::in(reason);
-  return coded.code == ReasonCode::retry_after ? std::optional{coded.delay} : std::nullopt;
-}
 
 }  // namespace troupe::actors

@@ -182,10 +182,6 @@ class JobContext {
 class RetryAfter : public std::runtime_error {
  public:
   explicit RetryAfter(base::WaitTime delay, std::string_view why = {});
-
-  /// The delay, if the reason of a failure is the text of such an exception. It travels as a text,
-  /// so that errors keep the fields that clients and stores know.
-  [[nodiscard]] static std::optional<base::Duration> delay_in(std::string_view reason);
 };
 
 }  // namespace troupe::actors

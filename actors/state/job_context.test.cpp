@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/request/coded_reason.hpp"
 #include "actors/state/delivery.hpp"
 
 namespace troupe::actors {
@@ -12,10 +13,10 @@ using namespace std::chrono_literals;
 TEST(RetryAfter, TravelsAsItsText) {
   EXPECT_STREQ((RetryAfter{30s, "429: slow down"}.what()),
                "it asks for a retry after 30s: 429: slow down");
-  EXPECT_EQ(RetryAfter::delay_in(RetryAfter{1500ms, "a: b"}.what()), 1500ms);
-  EXPECT_EQ(RetryAfter::delay_in(RetryAfter{-1s}.what()), 1ms);
-  EXPECT_EQ(RetryAfter::delay_in(RetryAfter{base::Duration::max()}.what()), 365 * 24h);
-  EXPECT_EQ(RetryAfter::delay_in("the actor crashed: it asks for a retry after 1s"), std::nullopt);
+  EXPECT_EQ(CodedReason::in(RetryAfter{1500ms, "a: b"}.what()).delay, 1500ms);
+  EXPECT_EQ(CodedReason::in(RetryAfter{-1s}.what()).delay, 1ms);
+  EXPECT_EQ(CodedReason::in(RetryAfter{base::Duration::max()}.what()).delay, 365 * 24h);
+  EXPECT_EQ(CodedReason::in("the actor crashed: it asks for a retry after 1s"), CodedReason{});
 }
 
 TEST(JobContext, OfAMessageThatIsNoJobIsNeverStopped) {

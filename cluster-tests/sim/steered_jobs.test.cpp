@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/request/coded_reason.hpp"
 #include "actors/system/system_core.hpp"
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
@@ -370,7 +371,7 @@ TEST_F(SteeredJobs, AnErrorThatAHandlerPassesOnUsesAnAttempt) {
     shoot(to, {to, 0s, "pass on"}, {.attempts = 2});
     EXPECT_EQ(end_after(10s, to), "attempts_used");
   }
-  EXPECT_EQ(actors::RetryAfter::delay_in(ask("pool", Shot{"asked", 0s, "pass on"}).error().reason),
+  EXPECT_EQ(actors::CodedReason::in(ask("pool", Shot{"asked", 0s, "pass on"}).error().reason).delay,
             1s);
 }
 
