@@ -82,6 +82,10 @@ void PackedItems::set(std::string_view key, base::ByteView value) {
   // A value that has grown or shrunk leaves the other side.
   set_large(key, is_small ? base::ByteView{} : value);
   set_small(key, is_small ? value : base::ByteView{});
+  if (!value.empty()) {
+    ++count_;
+    bytes_ += key.size() + value.size();
+  }
 }
 
 void PackedItems::set_large(std::string_view key, base::ByteView value) {
@@ -93,8 +97,6 @@ void PackedItems::set_large(std::string_view key, base::ByteView value) {
   }
   if (!value.empty()) {
     large_.emplace_hint(next, key, base::Bytes{value.begin(), value.end()});
-    ++count_;
-    bytes_ += key.size() + value.size();
   }
 }
 
@@ -112,10 +114,6 @@ void PackedItems::set_small(std::string_view key, base::ByteView value) {
   if (old_bytes > 0) {
     --count_;
     bytes_ -= old_bytes - packed_head_bytes;
-  }
-  if (!value.empty()) {
-    ++count_;
-    bytes_ += key.size() + value.size();
   }
   if (block->second.size() > item_block_bytes_max) {
     split(block);
@@ -135,8 +133,6 @@ void PackedItems::append(std::string_view key, base::ByteView value) {
   base::Bytes& block = blocks_.rbegin()->second;
   highest_ = key;
   write_packed_item(block, block.size(), 0, item);
-  ++count_;
-  bytes_ += key.size() + value.size();
 }
 
 void PackedItems::split(Tree::iterator block) {

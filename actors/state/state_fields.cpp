@@ -12,6 +12,10 @@ detail::FormerFields detail::listed_by(StateFields::ListFormerFields list) {
   return all;
 }
 
+bool StateFields::has(std::string_view name) const {
+  return std::ranges::contains(std::span{names, count}, name, detail::state_name);
+}
+
 bool StateFields::reads(std::string_view stored) const {
   return has(stored) ||
          std::ranges::any_of(

@@ -37,7 +37,6 @@ struct StateFields {
   /// Whether decode() can read what encode() has written.
   bool (*read_on_trial)(const Actor& actor, base::WireReader& in) = nullptr;
   void (*visit_maps)(Actor& actor, const VisitMap& visit) = nullptr;
-  bool (*has)(std::string_view name) = nullptr;
   int version = 1;
   void (*upgrade)(Actor& actor, OldState& old) = nullptr;
   using ListFormerFields = base::detail::WriteTable::ListFormerFields;
@@ -55,6 +54,7 @@ struct StateFields {
   /// Appends the `former_fields` of the class itself and of its bases. Null if there are none.
   ListFormerFields list_former_fields_of_class = nullptr;
 
+  [[nodiscard]] bool has(std::string_view name) const;
   /// Whether the class reads a field that is stored under this name, which may be a former one.
   [[nodiscard]] bool reads(std::string_view stored) const;
 };
@@ -232,15 +232,6 @@ struct StateOf {
   }
 
   template <class A>
-  static bool has(std::string_view wanted) {
-    bool is_found = false;
-    for (const std::string_view name : Listed<A>::names) {
-      is_found = is_found || state_name(name) == wanted;
-    }
-    return is_found;
-  }
-
-  template <class A>
   static constexpr int version() {
     if constexpr (requires { typename std::integral_constant<int, A::state_version>; }) {
       return A::state_version > 1 ? A::state_version : 1;
@@ -346,11 +337,19 @@ struct StateOf {
         (void)mistake::StateVersionHidesThatOfBase<A>{};
       }
       static_assert(Listed<A>::check_bases());
-      static constexpr StateFields all{listed.size(), &encode<A>, &decode<A>,
-                                       &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>,
-                                       former_fields<A>(), listed.data(), &decode<A, true>,
+      static constexpr StateFields all{listed.size(),
+                                       &encode<A>,
+                                       &decode<A>,
+                                       &trial<A>,
+                                       &visit_maps<A>,
+                                       version<A>(),
+                                       &upgrade<A>,
+                                       former_fields<A>(),
+                                       listed.data(),
+                                       &decode<A, true>,
                                        &describe<A>,
-                                       KindsOfState<TypesOf<A>>::all, former_fields_of_class<A>()};
+                                       KindsOfState<TypesOf<A>>::all,
+                                       former_fields_of_class<A>()};
       return &all;
     } else {
       // Two bases have the macro, or a private one.

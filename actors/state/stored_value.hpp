@@ -119,20 +119,12 @@ constexpr bool is_opaque() {
 
 using FormerFields = std::vector<base::FormerField>;
 
-template <class T>
-constexpr bool add_former_fields([[maybe_unused]] FormerFields* sink) {
-  if constexpr (base::detail::HasFormerFields<T>) {
-    if (sink != nullptr) {
-      const std::span<const base::FormerField> own{T::former_fields};
-      sink->insert(sink->end(), own.begin(), own.end());
-    }
+template <class... Structs>
+constexpr bool add_former_fields(FormerFields* sink, base::detail::TypeList<Structs...>) {
+  if (sink != nullptr) {
+    (base::detail::append_former_fields<Structs>(*sink), ...);
   }
-  return base::detail::HasFormerFields<T>;
-}
-template <class... Bases>
-constexpr bool add_former_fields([[maybe_unused]] FormerFields* sink,
-                                 base::detail::TypeList<Bases...>) {
-  return (0 + ... + int{add_former_fields<Bases>(sink)}) > 0;
+  return (base::detail::HasFormerFields<Structs> || ...);
 }
 
 template <class T, class... Outer>
@@ -151,7 +143,7 @@ constexpr bool find_former_fields([[maybe_unused]] FormerFields* sink) {
                 (std::is_same_v<T, Outer> || ...)) {
     return false;
   } else {
-    bool is_found = add_former_fields<T>(sink);
+    bool is_found = add_former_fields(sink, base::detail::TypeList<T>{});
     if constexpr (base::Message<T> && !base::HasCodec<T>) {
       is_found |= add_former_fields(sink, typename base::detail::MessageFields<T>::Bases{});
     }

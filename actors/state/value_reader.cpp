@@ -298,9 +298,7 @@ void FormerNames::add_encoded(base::ByteView renames) {
 }
 
 base::Bytes FormerNames::encoded() const {
-  Pairs all = renamed_;
-  all.insert(own_maps_.begin(), own_maps_.end());
-  return all.empty() ? base::Bytes{} : base::to_wire(all);
+  return renamed_.empty() ? base::Bytes{} : base::to_wire(renamed_);
 }
 
 bool FormerNames::had_stored_map(std::string_view name) const {

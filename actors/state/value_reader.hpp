@@ -27,7 +27,7 @@ class FormerNames {
 
   void add(std::span<const base::FormerField> fields);
   /// An empty StoredMap leaves no trace, so a reader could take it for renamed to another map.
-  void add_stored_map(std::string_view name) { own_maps_.emplace(name, name); }
+  void add_stored_map(std::string_view name) { renamed_.emplace(name, name); }
   /// Takes what encoded() has returned in another program. Ignores other bytes.
   void add_encoded(base::ByteView renames);
   /// Empty if nothing was added.
@@ -42,11 +42,9 @@ class FormerNames {
  private:
   using Pairs = std::set<std::pair<std::string, std::string>>;
 
-  Pairs renamed_;
+  Pairs renamed_;  ///< a StoredMap is a pair with its name twice
   std::set<std::pair<std::string_view, std::string_view>> declared_;
-  // Each pair has one name twice. Those of a writer say nothing about the next one.
-  Pairs own_maps_;
-  Pairs maps_of_writer_;
+  Pairs maps_of_writer_;  ///< they say nothing about the next writer
 };
 
 /// Reads the fields of a state and the items of its maps, and finds what that changes.
