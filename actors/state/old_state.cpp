@@ -4,8 +4,8 @@
 
 namespace troupe::actors {
 
-void OldState::read(std::string_view field, void* value, Decode decode, Encode encode,
-                    bool is_map) const {
+void OldState::read(std::string_view field, void* value, base::detail::ReadValue decode,
+                    base::detail::WriteValue encode, bool is_map) const {
   const base::Bytes bytes = find_(detail::state_name(field));
   std::string problem = is_map ? "" : "it is not stored";  // an empty StoredMap has no entries
   if (!bytes.empty()) {

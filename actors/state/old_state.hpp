@@ -48,22 +48,16 @@ class OldState {
   template <base::Serialisable T>
   [[nodiscard]] T get(std::string_view field) const {
     T value{};
-    const Decode decode = [](base::WireReader& in, void* into) {
-      return base::wire_decode(in, *static_cast<T*>(into));
-    };
-    const Encode encode = [](base::WireWriter& out, const void* from) {
-      base::wire_encode(out, *static_cast<const T*>(from));
-    };
-    read(field, std::addressof(value), decode, encode, base::detail::MapLike<T>);
+    using Codec = base::detail::ErasedCodec<T>;
+    read(field, std::addressof(value), &Codec::read, &Codec::write, base::detail::MapLike<T>);
     return value;
   }
   /// Gives up what the class cannot read of this field.
   void drop(std::string_view field) const { taken_.emplace(detail::state_name(field)); }
 
  private:
-  using Decode = bool (*)(base::WireReader& in, void* value);
-  using Encode = void (*)(base::WireWriter& out, const void* value);
-  void read(std::string_view field, void* value, Decode decode, Encode encode, bool is_map) const;
+  void read(std::string_view field, void* value, base::detail::ReadValue decode,
+            base::detail::WriteValue encode, bool is_map) const;
 
   int version_;
   Find find_;

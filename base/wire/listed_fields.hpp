@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/bytes.hpp"
 #include "base/wire/field_types.hpp"
 #include "base/wire/losses.hpp"
 
@@ -168,22 +169,14 @@ constexpr bool names_twins(std::span<const std::string_view> names) {
   return false;
 }
 
-/// Comparing all pairs of names would exceed the compiler's limit of steps in a large struct.
-constexpr std::size_t hash_of_name(std::string_view name) {
-  std::size_t hash = 0;
-  for (const char letter : name) {
-    hash = hash * 131 + static_cast<std::uint8_t>(letter);
-  }
-  return hash;
-}
-
-/// A set of at most `size` names, for the compiler.
+/// A set of at most `size` names. Comparing all pairs would exceed the compiler's limit of steps in
+/// a large struct.
 template <std::size_t size>
 class NameSet {
  public:
   /// Returns false if it has the name already.
   constexpr bool insert(std::string_view name) {
-    std::size_t at = hash_of_name(name) % slots;
+    std::size_t at = fnv1a_64(name) % slots;
     for (; is_used_[at]; at = (at + 1) % slots) {
       if (names_[at] == name) {
         return false;
