@@ -11,11 +11,9 @@ void StateStore::State::apply(State save) {
   packed = std::move(save.packed);
   due = save.due;
   is_gone = save.is_gone;
-  while (!save.entries.empty()) {
-    if (auto placed = entries.insert(save.entries.extract(save.entries.begin()));
-        !placed.inserted) {
-      placed.position->second = std::move(placed.node.mapped());
-    }
+  entries.merge(save.entries);  // leaves those whose keys are taken
+  for (auto& [key, value] : save.entries) {
+    entries[key] = std::move(value);
   }
 }
 
