@@ -164,23 +164,6 @@ template <class Number>
   return in.fail("at most " + std::to_string(max) + std::string{what});
 }
 
-/// Reads a whole float as an integer, or reports why the next value does not fit.
-template <class T>
-[[gnu::noinline]] bool read_unusual_integer(WireReader& in, T& value) {
-  using Limits = std::numeric_limits<T>;
-  std::conditional_t<Limits::is_signed, std::int64_t, std::uint64_t> number = 0;
-  bool ok = false;
-  if constexpr (Limits::is_signed) {
-    ok = in.signed_integer(number, Limits::min(), Limits::max());
-  } else {
-    ok = in.unsigned_integer(number, Limits::max());
-  }
-  if (ok) {
-    value = static_cast<T>(number);
-  }
-  return ok;
-}
-
 }  // namespace
 
 [[gnu::noinline]] bool WireReader::fail(std::string_view expected) {
@@ -467,7 +450,7 @@ bool BuiltinCodec<T>::read(WireReader& in, void* value) {
     if (in.peek() != Kind::integer || !Source{at, in.end_}.integer(bits, is_negative) ||
         !(is_negative ? std::in_range<T>(static_cast<std::int64_t>(bits))
                       : std::in_range<T>(bits))) {
-      return read_unusual_integer(in, field);
+      return read_any_integer(in, field);  // a whole float, or else it reports what does not fit
     }
     in.at_ = at;
     field = static_cast<T>(bits);
