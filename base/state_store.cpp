@@ -17,23 +17,6 @@ void StateStore::State::apply(State save) {
   }
 }
 
-void StateStore::list_page(PageQuery query, Callback<Page> done) {
-  if (query.with_fields) {
-    done(Error{Errc::unavailable, "this store cannot list fields"});
-    return;
-  }
-  list(query.prefix, [after = std::move(query.after),
-                      done = std::move(done)](Result<std::vector<Row>> all) {
-    if (!all) {
-      done(all.error());
-      return;
-    }
-    Page page{std::move(all).value()};
-    std::erase_if(page.rows, [&](const Row& row) { return row.name <= after || row.bytes == 0; });
-    done(std::move(page));
-  });
-}
-
 void StateStore::read_entries(EntryQuery query, Callback<EntryPage> done) {
   read(std::move(query.name), [done = std::move(done)](Result<State> state) {
     done(state ? Result<EntryPage>{EntryPage{std::move(state).value()}} : state.error());

@@ -171,7 +171,10 @@ class StateStore {
 
   /// One page of the states with fields, in the order of their names. This function, the next one
   /// and list() hold up no save: they may call back on a second thread, and after later calls.
-  virtual void list_page(PageQuery query, Callback<Page> done);
+  virtual void list_page(PageQuery query, Callback<Page> done) {
+    (void)query;
+    done(Error{Errc::unavailable, "this store cannot list fields"});
+  }
 
   /// As read(), with one page of the entries. A store without this function shows none.
   virtual void read_entries(EntryQuery query, Callback<EntryPage> done);
