@@ -80,7 +80,7 @@ void write_untyped(base::WireWriter& out, const Value& value, WholeFloats whole)
 class Encoder {
  public:
   explicit Encoder(const Structs& structs) : structs_(structs) {
-    writer_.whole_floats = &encoded_.value.whole_floats;
+    writer_.whole_floats = &encoded_.whole_floats;
   }
 
   bool structure(std::string_view name, const Value& value) {
@@ -115,8 +115,8 @@ class Encoder {
     return true;
   }
 
-  [[nodiscard]] EncodedPayload take() {
-    encoded_.value.bytes = writer_.take();
+  [[nodiscard]] base::CompactValue take() {
+    encoded_.bytes = writer_.take();
     return std::move(encoded_);
   }
   [[nodiscard]] base::Error error() const {
@@ -335,7 +335,7 @@ class Encoder {
 
   const Structs& structs_;
   FieldContext context_;
-  EncodedPayload encoded_;
+  base::CompactValue encoded_;
   base::WireWriter writer_;
   base::Errc code_ = base::Errc::invalid_argument;
   std::string path_;
@@ -500,15 +500,11 @@ base::Result<base::Bytes> encode_payload(const Structs& structs, std::string_vie
   if (!encoded.ok()) {
     return encoded.error();
   }
-  return std::move(*encoded).body();
+  return std::move(*encoded).full();
 }
 
-base::Bytes EncodedPayload::body() && {
-  return std::move(value).full();
-}
-
-base::Result<EncodedPayload> encode_compact(const Structs& structs, std::string_view name,
-                                            const Value& payload) {
+base::Result<base::CompactValue> encode_compact(const Structs& structs, std::string_view name,
+                                                const Value& payload) {
   Encoder encoder{structs};
   if (!encoder.structure(name, payload)) {
     return encoder.error();
@@ -562,15 +558,15 @@ bool is_stream(const Structs& structs, std::string_view reply) {
 }
 
 base::Bytes encode_untyped(const Value& payload) {
-  return encode_compact(payload).body();
+  return encode_compact(payload).full();
 }
 
-EncodedPayload encode_compact(const Value& payload) {
-  EncodedPayload encoded;
+base::CompactValue encode_compact(const Value& payload) {
+  base::CompactValue encoded;
   base::WireWriter writer;
-  writer.whole_floats = &encoded.value.whole_floats;
+  writer.whole_floats = &encoded.whole_floats;
   write_untyped(writer, payload, WholeFloats::as_integers);
-  encoded.value.bytes = writer.take();
+  encoded.bytes = writer.take();
   return encoded;
 }
 

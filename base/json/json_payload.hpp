@@ -7,9 +7,9 @@
 
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
+#include "base/json/value.hpp"
 #include "base/wire/schema.hpp"
 #include "base/wire/whole_floats.hpp"
-#include "base/json/value.hpp"
 
 namespace troupe::base::json {
 
@@ -24,20 +24,14 @@ using Structs = std::vector<base::StructSchema>;
 [[nodiscard]] base::Result<base::Bytes> encode_payload(const Structs& structs,
                                                        std::string_view name, const Value& payload);
 
-struct EncodedPayload {
-  base::CompactValue value{};
-
-  /// The body of a message.
-  [[nodiscard]] base::Bytes body() &&;
-};
 /// The same in the form for a batch.
-[[nodiscard]] base::Result<EncodedPayload> encode_compact(const Structs& structs,
-                                                          std::string_view name,
-                                                          const Value& payload);
+[[nodiscard]] base::Result<base::CompactValue> encode_compact(const Structs& structs,
+                                                              std::string_view name,
+                                                              const Value& payload);
 
 /// The same without a schema, for actors that do not describe themselves.
 [[nodiscard]] base::Bytes encode_untyped(const Value& payload);
-[[nodiscard]] EncodedPayload encode_compact(const Value& payload);
+[[nodiscard]] base::CompactValue encode_compact(const Value& payload);
 
 /// Any MessagePack value without extensions, as the bodies of replies are; bytes become base64, and
 /// the floats that JSON lacks the texts above.
@@ -57,7 +51,8 @@ struct EncodedPayload {
                                           std::string_view field);
 
 /// Whether the field `once` of the message `name` takes a text. Else it takes an integer.
-[[nodiscard]] bool has_text_id(const Structs& structs, std::string_view name, std::string_view once);
+[[nodiscard]] bool has_text_id(const Structs& structs, std::string_view name,
+                               std::string_view once);
 /// Whether a payload of the message `name` sets its field `once`, so that it may be repeated.
 [[nodiscard]] bool has_request_id(const Value& payload, std::string_view once,
                                   const Structs& structs, std::string_view name);

@@ -141,7 +141,7 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
     return payload.error();
   }
   if (kind == nullptr) {
-    return encode_compact(*payload).value.bytes;
+    return encode_compact(*payload).bytes;
   }
   if (!is_described) {
     const auto* fields = payload->object();
@@ -158,7 +158,7 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
                    "--args: " + bytes.error().context, fits,
                    broken ? "report this with the actor's kind" : "nothing was spawned"};
   }
-  return std::move(bytes->value.bytes);
+  return std::move(bytes->bytes);
 }
 
 /// Whether a state is stored under this name. Also false if the node has no store.

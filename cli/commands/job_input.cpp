@@ -38,7 +38,7 @@ control::KindRow with_only_jobs(const control::KindRow& kind) {
   return jobs.messages.empty() ? kind : jobs;
 }
 
-Checked<EncodedPayload> encode_job(const Receiver& pool, const Checked<Value>& payload) {
+Checked<base::CompactValue> encode_job(const Receiver& pool, const Checked<Value>& payload) {
   if (!payload.ok()) {
     return payload.error();
   }
@@ -53,12 +53,12 @@ Checked<EncodedPayload> encode_job(const Receiver& pool, const Checked<Value>& p
     return Problem{is_bug ? ExitCode::internal : ExitCode::payload, body.error().context, pool.fits,
                    is_bug ? "report this with the actor's kind" : "correct it"};
   }
-  if (body->value.bytes.size() > control::batch_value_bytes_max) {
+  if (body->bytes.size() > control::batch_value_bytes_max) {
     return Problem{ExitCode::payload, "the message is too large", "a message has at most 16 MiB",
                    pass_a_path};
   }
   if (pool.is_described) {
-    body->value.leave_types_to_receiver();
+    body->leave_types_to_receiver();
   }
   return std::move(*body);
 }
@@ -83,7 +83,7 @@ Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Rece
       problem.what = lines.place() + ": " + problem.what;
       return problem;
     }
-    if (auto taken = taker.add(std::move(body->value)); !taken.ok()) {
+    if (auto taken = taker.add(std::move(*body)); !taken.ok()) {
       return taken;
     }
   }
@@ -272,7 +272,7 @@ Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
   if (!body.ok()) {
     return body.error();
   }
-  return taker.add(std::move(body->value));
+  return taker.add(std::move(*body));
 }
 
 }  // namespace troupe::cli

@@ -107,14 +107,14 @@ class LetterWriter {
                      receiver.fits, broken ? "report this with the actor's kind" : not_sent()};
     }
     if (receiver.is_described) {
-      body->value.leave_types_to_receiver();
+      body->leave_types_to_receiver();
     }
     const control::MessageRow& message = receiver.message;
     // Workers would run several lines at once. Scripts rely on each ask ending before the next.
     const bool is_serial = receiver.may_be_pool && command_.wants_reply && command_.in_flight == 0;
     return Letter{{.request = {.target = *actor,
                                .type = base::fnv1a(command_.message),
-                               .body = std::move(*body).body(),
+                               .body = std::move(*body).full(),
                                .wants_receipt = !command_.wants_reply,
                                .timeout = context_.settings.timeout},
                    .may_repeat = message.is_idempotent ||

@@ -30,7 +30,7 @@ Checked<base::Bytes> encode_published(const control::TypesReply& types, const st
     if (std::ranges::count(kind.messages, message, &control::MessageRow::name) > 0) {
       auto body = encode_compact(kind.structs, message, fields);
       if (body.ok()) {
-        base::Bytes bytes = std::move(*body).body();
+        base::Bytes bytes = std::move(*body).full();
         if (!encoded) {
           encoded = std::move(bytes);
         } else if (!kind.enums.empty() && bytes != *encoded) {

@@ -140,8 +140,8 @@ bool may_be_job(const control::KindRow& kind, const control::MessageRow& message
   return message.is_idempotent && !json::is_stream(kind.structs, message.reply);
 }
 
-Checked<json::EncodedPayload> encode_fields(const control::KindRow& kind, std::string_view message,
-                                            const Value& fields) {
+Checked<base::CompactValue> encode_fields(const control::KindRow& kind, std::string_view message,
+                                          const Value& fields) {
   if (kind.messages.empty()) {
     return json::encode_compact(fields);
   }
@@ -180,10 +180,9 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
     return encoded.error();
   }
   if (!is_described) {
-    return MessageBody{.bytes = std::move(*encoded).body()};
+    return MessageBody{.bytes = std::move(*encoded).full()};
   }
-  base::Bytes bytes =
-      text.is_published ? std::move(*encoded).body() : std::move(encoded->value.bytes);
+  base::Bytes bytes = text.is_published ? std::move(*encoded).full() : std::move(encoded->bytes);
   const bool has_key = text.idempotency_key && !found->once.empty();
   return MessageBody{
       .bytes = has_key ? with_body_hash(bytes, *payload, found->once) : std::move(bytes),

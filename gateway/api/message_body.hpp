@@ -44,7 +44,7 @@ template <class Fields>
     return all;
   }();
   const auto encoded = base::json::encode_compact(structs, Fields::troupe_message_name(), payload);
-  auto fields = encoded.ok() ? base::from_wire<Fields>(encoded->value.bytes) : encoded.error();
+  auto fields = encoded.ok() ? base::from_wire<Fields>(encoded->bytes) : encoded.error();
   if (!fields.ok()) {
     return bad_request(fields.error().context);
   }
@@ -56,9 +56,9 @@ template <class Fields>
                                                                std::string_view message);
 [[nodiscard]] bool may_be_job(const control::KindRow& kind, const control::MessageRow& message);
 /// For a message that find_message() has accepted.
-[[nodiscard]] Checked<base::json::EncodedPayload> encode_fields(const control::KindRow& kind,
-                                                                std::string_view message,
-                                                                const base::json::Value& fields);
+[[nodiscard]] Checked<base::CompactValue> encode_fields(const control::KindRow& kind,
+                                                        std::string_view message,
+                                                        const base::json::Value& fields);
 [[nodiscard]] Checked<MessageBody> encode_message(const control::KindRow& kind,
                                                   const MessageText& text);
 

@@ -171,16 +171,16 @@ Checked<void> check_job_message(const control::KindRow& pool, const std::string&
 }
 
 /// `at` is its index in `messages`.
-Checked<json::EncodedPayload> encode_job(const control::KindRow& pool, const std::string& message,
-                                         const Value& fields, std::size_t at) {
+Checked<base::CompactValue> encode_job(const control::KindRow& pool, const std::string& message,
+                                       const Value& fields, std::size_t at) {
   auto job = fields.object() != nullptr
                  ? encode_fields(pool, message, fields)
                  : bad_request("it must be an object with the message's fields");
-  if (job.ok() && job->value.bytes.size() > control::batch_value_bytes_max) {
+  if (job.ok() && job->bytes.size() > control::batch_value_bytes_max) {
     job = Problem{413, "limit_exceeded",
                   fmt::format("it takes {} bytes, and may take {}: keep the data in a file or an "
                               "object store, and pass its path or URL",
-                              job->value.bytes.size(), control::batch_value_bytes_max)};
+                              job->bytes.size(), control::batch_value_bytes_max)};
   }
   if (!job.ok()) {
     Problem problem = job.error();
@@ -188,7 +188,7 @@ Checked<json::EncodedPayload> encode_job(const control::KindRow& pool, const std
     return problem;
   }
   if (!pool.messages.empty()) {
-    job->value.leave_types_to_receiver();
+    job->leave_types_to_receiver();
   }
   return job;
 }
@@ -313,7 +313,7 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
     if (!job.ok()) {
       return job.error();
     }
-    base::CompactValue& value = job->value;
+    base::CompactValue& value = *job;
     if (part.messages.size() == control::batch_part_messages ||
         (!part.messages.empty() && bytes + value.full_bytes() > control::batch_part_bytes)) {
       parts.push_back(base::to_wire(part));
@@ -370,8 +370,8 @@ Checked<PostedSchedule> encode_schedule(const control::KindRow& pool, PostedSche
     if (!job.ok()) {
       return job.error();
     }
-    bytes += job->value.bytes.size();
-    command.messages.push_back(std::move(*job).body());
+    bytes += job->bytes.size();
+    command.messages.push_back(std::move(*job).full());
     // The refusal of the schedule would become 429, which tells a client to try again.
     if (command.messages.size() > control::batch_part_messages ||
         bytes > control::schedule_bytes_max) {
