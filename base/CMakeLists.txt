@@ -5,7 +5,7 @@ troupe_module(base
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
     text/characters.hpp text/output_text.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
-    histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
+    histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/former_names.hpp wire/listed_fields.hpp wire/losses.hpp wire/field_count.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
     cluster_release.hpp expiry_list.hpp job_state.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp

@@ -4,8 +4,6 @@
 
 #include <charconv>
 
-#include "base/traceparent.hpp"
-
 namespace troupe::base {
 
 std::string TraceContext::trace_id() const {
@@ -14,11 +12,6 @@ std::string TraceContext::trace_id() const {
 
 std::string traceparent_text(const TraceContext& context) {
   return fmt::format("00-{}-{:016x}-0{:d}", context.trace_id(), context.span, is_sampled(context));
-}
-
-std::optional<TraceContext> parse_traceparent(std::string_view header) {
-  const auto context = trace_of_caller(header);
-  return context && is_sampled(*context) ? context : std::nullopt;
 }
 
 std::optional<TraceContext> trace_of_caller(std::string_view header) {

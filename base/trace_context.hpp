@@ -22,8 +22,17 @@ struct TraceContext {
   [[nodiscard]] std::string trace_id() const;
 };
 
-/// Reads the header of W3C Trace Context. Nothing if it is malformed, or if its sender does not
-/// record the trace.
-[[nodiscard]] std::optional<TraceContext> parse_traceparent(std::string_view header);
+/// As TraceContext::depth: the caller records no spans of this trace. It lies beyond every depth at
+/// which a trace goes on, so a node of an earlier release records one span at most.
+inline constexpr std::uint64_t depth_of_unsampled = std::uint64_t{1} << 32U;
+
+[[nodiscard]] inline bool is_sampled(const TraceContext& context) {
+  return context.depth < depth_of_unsampled;
+}
+
+/// Reads the header of W3C Trace Context, with its caller's decision whether the trace is recorded.
+/// Nothing if it is malformed.
+[[nodiscard]] std::optional<TraceContext> trace_of_caller(std::string_view header);
+[[nodiscard]] std::string traceparent_text(const TraceContext& context);
 
 }  // namespace troupe::base

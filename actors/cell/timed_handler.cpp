@@ -7,7 +7,6 @@
 #include "actors/message/readable_types.hpp"
 #include "actors/system/load_shedder.hpp"
 #include "actors/system/observer.hpp"
-#include "base/traceparent.hpp"
 
 namespace troupe::actors {
 

@@ -159,18 +159,19 @@ TEST(HandlerSample, HasWeightsThatAddUpToAllHandlers) {
   EXPECT_EQ(ledger.draw_weight(other_kind), 1U);
 }
 
-TEST(Traceparent, IsReadOnlyIfValidAndSampled) {
+TEST(Traceparent, IsReadOnlyIfValid) {
   const std::string trace = "4bf92f3577b34da6a3ce929d0e0e4736";
   const std::string ids = "-" + trace + "-00f067aa0ba902b7-";
-  const auto read = base::parse_traceparent("00" + ids + "01").value_or(base::TraceContext{});
+  const auto read = base::trace_of_caller("00" + ids + "01").value_or(base::TraceContext{});
   EXPECT_EQ(read.trace_id(), trace);
   EXPECT_EQ(read.span, 0xf067aa0ba902b7U);
-  EXPECT_TRUE(base::parse_traceparent("01" + ids + "03-more"));
-  for (const std::string& wrong :
-       {std::string{}, "00" + ids + "00", "ff" + ids + "01", "00" + ids + "01-more",
-        "00" + ids + "0G", "00-" + trace + "-0000000000000000-01",
-        "00-" + std::string(32, '0') + "-00f067aa0ba902b7-01"}) {
-    EXPECT_FALSE(base::parse_traceparent(wrong)) << wrong;
+  EXPECT_TRUE(base::trace_of_caller("01" + ids + "03-more"));
+  EXPECT_TRUE(base::is_sampled(read));
+  EXPECT_FALSE(base::is_sampled(base::trace_of_caller("00" + ids + "00").value_or(read)));
+  for (const std::string& wrong : {std::string{}, "ff" + ids + "01", "00" + ids + "01-more",
+                                   "00" + ids + "0G", "00-" + trace + "-0000000000000000-01",
+                                   "00-" + std::string(32, '0') + "-00f067aa0ba902b7-01"}) {
+    EXPECT_FALSE(base::trace_of_caller(wrong)) << wrong;
   }
 }
 

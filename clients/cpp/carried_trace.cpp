@@ -1,6 +1,5 @@
 #include "clients/cpp/carried_trace.hpp"
 
-#include "base/traceparent.hpp"
 #include "protocol/batch_protocol.hpp"
 #include "protocol/watch_protocol.hpp"
 

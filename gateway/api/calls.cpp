@@ -5,7 +5,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/message/block_allocator.hpp"
 #include "base/mutex.hpp"
-#include "base/traceparent.hpp"
+#include "base/trace_context.hpp"
 #include "protocol/batch_protocol.hpp"
 #include "protocol/lost_ask.hpp"
 

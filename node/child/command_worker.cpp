@@ -16,7 +16,7 @@
 #include "base/json/json_payload.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
-#include "base/traceparent.hpp"
+#include "base/trace_context.hpp"
 #include "node/child/environment.hpp"
 
 namespace troupe::node {

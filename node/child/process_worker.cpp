@@ -14,7 +14,7 @@
 #include "base/line_writer.hpp"
 #include "base/log.hpp"
 #include "base/log_journal.hpp"
-#include "base/traceparent.hpp"
+#include "base/trace_context.hpp"
 
 namespace troupe::node {
 

@@ -22,7 +22,7 @@
 #include "actors/system/observer.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/thread_name.hpp"
-#include "base/traceparent.hpp"
+#include "base/trace_context.hpp"
 #include "node/child/own_program.hpp"
 
 namespace troupe::node {

@@ -135,7 +135,7 @@ actors::Task<control::HistoryReply> WatchActor::on(control::History request) {
 }
 
 actors::Task<control::SpansReply> WatchActor::on(control::Spans request) {
-  const auto trace = base::parse_traceparent("00-" + request.trace + "-0000000000000001-01");
+  const auto trace = base::trace_of_caller("00-" + request.trace + "-0000000000000001-01");
   if (!trace) {
     refuse_argument("the id of a trace has 32 hexadecimal digits in lower case");
   }
