@@ -1,6 +1,7 @@
 #include "actors/patterns/pipeline.hpp"
 
 #include <exception>
+#include <ranges>
 #include <stdexcept>
 
 #include "actors/system/simulation.hpp"
@@ -14,6 +15,54 @@ namespace {
 /// The result of a sink, and no exception of the program.
 struct LostValue : std::runtime_error {
   using std::runtime_error::runtime_error;
+};
+
+/// Tells the stage when a worker ends. It is made before the worker's actor. So the pipeline also
+/// ends if that actor is stopped or never starts. Shared by the actor and its maker; used by one
+/// thread at a time.
+struct StagePresence {
+  ~StagePresence() {
+    if (!is_over) {
+      stage->report->state->fail(stage->stop_error);
+      end();
+    }
+  }
+
+  /// Reports that the worker has ended in order: no value is left, or the pipeline has failed.
+  void end() {
+    is_over = true;
+    if (stage->running.fetch_sub(1, std::memory_order_acq_rel) == 1) {
+      stage->close();
+    }
+  }
+
+  const std::shared_ptr<Stage> stage;
+  bool is_over = false;
+};
+
+struct BeginStage {
+  TROUPE_MESSAGE(BeginStage)
+};
+
+/// The actor of one worker. It ends when its task has returned or thrown.
+class StageWorker final : public Actor {
+ public:
+  using Protocol = actors::Protocol<BeginStage>;
+  explicit StageWorker(std::shared_ptr<StagePresence> presence) : presence_(std::move(presence)) {}
+
+  Task<> on(BeginStage) {
+    Stage& stage = *presence_->stage;
+    try {
+      co_await stage.work(stage);
+    } catch (...) {
+      stage.report->state->fail_by_exception(stage.who);
+    }
+    presence_->end();
+    stop();
+  }
+
+ private:
+  std::shared_ptr<StagePresence> presence_;
 };
 
 }  // namespace
@@ -69,6 +118,35 @@ void throw_loss(const std::string& why) {
   throw LostValue{why};
 }
 
+void Stage::close() const {
+  close_channel();
+  next_number.close();
+  for (const Channel<bool>& turn : turns) {
+    turn.close();
+  }
+}
+
+Stage& PipelinePlan::add(StageOptions options, std::function<Task<>(Stage&)> work,
+                         std::function<void()> close_channel) {
+  const auto stage = std::make_shared<Stage>(report, std::move(options), std::move(work),
+                                             std::move(close_channel));
+  if (stage->options.workers > 1 && stage->options.keeps_order) {
+    (void)stage->next_number.try_send(0);
+    for (std::uint32_t i = 0; i < stage->options.workers; ++i) {
+      stage->turns.emplace_back(1);
+    }
+    (void)stage->turns.front().try_send(true);
+  }
+  state->has_own_schedulers |= stage->options.scheduler != nullptr;
+  // Weak, because the stage owns the state. A destroyed stage has closed its channels.
+  state->on_failure([failing = std::weak_ptr{stage}] {
+    if (const auto open = failing.lock()) {
+      open->close();
+    }
+  });
+  return *stages.emplace_back(stage);
+}
+
 void PipelinePlan::check_unused() const {
   if (report == nullptr) {
     throw std::logic_error{"this Pipeline was used before: go on with the one that then() returns"};
@@ -78,11 +156,23 @@ void PipelinePlan::check_unused() const {
 base::Result<void> PipelinePlan::start() {
   // The Pipeline may live on in a variable, and must not keep the report back.
   report.reset();
-  const auto all = std::exchange(starters, {});
-  for (auto starter = all.rbegin(); starter != all.rend(); ++starter) {
-    auto started = (*starter)();
-    if (!started.ok()) {
-      return started;
+  const auto all = std::exchange(stages, {});
+  for (const std::shared_ptr<Stage>& stage : std::views::reverse(all)) {
+    for (std::uint32_t i = 0; i < stage->options.workers; ++i) {
+      // It outlives the spawn: if that fails, its error is the one to report.
+      const auto presence = std::make_shared<StagePresence>(stage);
+      const auto spawned =
+          system->spawn_any(actor_type<StageWorker>(), make_maker<StageWorker>(presence),
+                            {.name = stage->options.name,
+                             .restart = {.restart = Restart::temporary},
+                             .scheduler = stage->options.scheduler},
+                            parent);
+      if (!spawned.ok()) {
+        state->fail("it could not be started: " + spawned.error().text());
+        return spawned.error();
+      }
+      // If the actor has ended already, its presence has reported that.
+      (void)ActorRef<StageWorker>{spawned.value()}.tell(BeginStage{});
     }
   }
   return {};

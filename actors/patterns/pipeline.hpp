@@ -86,10 +86,6 @@ Channel<T> stage_channel(std::size_t capacity) {
   return Channel<T>{capacity, {.holds_drain = false}};
 }
 
-struct RunStage {
-  TROUPE_MESSAGE(RunStage)
-};
-
 /// T, or U if T is Wrapper<U>.
 template <class T, template <class> class Wrapper>
 struct Unwrapped {
@@ -112,15 +108,8 @@ Task<typename Unwrapped<std::invoke_result_t<F&, In...>, Task>::Value> call_stag
   using Returned = std::invoke_result_t<F&, In...>;
   if constexpr (IsTask<Returned>::value) {
     Returned task = function(std::move(in)...);
-    if constexpr (std::is_void_v<typename Returned::Value>) {
-      co_await std::move(task);
-    } else {
-      auto value = co_await std::move(task);
-      co_return value;
-    }
-  } else if constexpr (std::is_void_v<Returned>) {
-    function(std::move(in)...);
-    co_return;
+    auto value = co_await std::move(task);
+    co_return value;
   } else {
     co_return function(std::move(in)...);
   }
@@ -175,197 +164,97 @@ Task<> call_sink(F& function, T value) {
   co_return;
 }
 
-/// The state that the workers of one stage share. The source and the sink have only one channel,
-/// which is both `in` and `out`.
-template <class In, class Out, class F>
+/// The state that the workers of one stage share. The source and the sink are stages too.
 struct Stage {
-  Stage(F stage_function, StageOptions stage_options, Channel<In> from, Channel<Out> to,
-        std::shared_ptr<PipelineReport> pipeline)
-      : report(std::move(pipeline)),
-        function(std::move(stage_function)),
-        options(std::move(stage_options)),
-        in(std::move(from)),
-        out(std::move(to)),
-        state(report->state),
-        running(options.workers),
-        is_ordered(options.workers > 1 && options.keeps_order) {
-    if (is_ordered) {
-      (void)next_number.try_send(0);
-      for (std::uint32_t i = 0; i < options.workers; ++i) {
-        turns.emplace_back(1);
-      }
-      (void)turns.front().try_send(true);
-    }
-  }
+  [[nodiscard]] bool is_failed() const { return report->state->is_failed(); }
+  /// When its last worker has ended, or the pipeline has failed.
+  void close() const;
 
-  std::shared_ptr<PipelineReport> report;
-  F function;
+  std::shared_ptr<PipelineReport> report;  ///< the first member, so that it outlives `work`
   StageOptions options;
-  Channel<In> in;
-  Channel<Out> out;
-  std::shared_ptr<PipelineState> state;
-  std::atomic<std::uint32_t> running;
-  const bool is_ordered;
+  /// Makes the task of one worker. Owns the program's function.
+  std::function<Task<>(Stage&)> work;
+  std::function<void()> close_channel;
+  std::atomic<std::uint32_t> running = options.workers;
   /// Holds the number of the next value. The worker that has it may take that value.
   Channel<std::uint64_t> next_number = stage_channel<std::uint64_t>(1);
   /// Passes the permission to send on, from one value to the next. Indexed by the value's number
-  /// modulo the number of workers, because each worker has at most one value.
-  std::vector<Channel<bool>> turns;
+  /// modulo the number of workers, because each worker has at most one value. Empty unless several
+  /// workers keep the order.
+  std::vector<Channel<bool>> turns{};
   // For the error of the pipeline.
   std::string who = options.name;
   std::string stop_error = options.name + ": it was stopped";
 };
 
-/// Tells the stage when a worker ends. It is made before the worker's actor. So the pipeline also
-/// ends if that actor is stopped or never starts. Shared by the actor and its maker; used by one
-/// thread at a time.
-template <class AStage>
-class StagePresence {
- public:
-  explicit StagePresence(std::shared_ptr<AStage> stage) : stage_(std::move(stage)) {}
-  StagePresence(const StagePresence&) = delete;
-  StagePresence& operator=(const StagePresence&) = delete;
-  ~StagePresence() {
-    if (!is_over_) {
-      stage_->state->fail(stage_->stop_error);
-      end();
+/// Calls the source's function until it returns nothing.
+template <class T, class F>
+Task<> run_source(Stage& stage, F& function, Channel<T> out) {
+  // Its next value would be dropped, and it may wait for that value for ever.
+  stage.report->state->on_failure(
+      [source = ActorCell::current()->ref()] { SystemCore::stop(source); });
+  for (bool goes_on = true; goes_on && !stage.is_failed();) {
+    std::optional<T> value = co_await call_stage(function);
+    if (!value) {
+      break;
     }
+    goes_on = co_await out.send(std::move(*value));
   }
-
-  /// Reports that the worker has ended in order: no value is left, or the pipeline has failed.
-  void end() {
-    is_over_ = true;
-    if (stage_->running.fetch_sub(1, std::memory_order_acq_rel) == 1) {
-      stage_->out.close();
-    }
-  }
-  [[nodiscard]] const std::shared_ptr<AStage>& stage() const { return stage_; }
-
- private:
-  std::shared_ptr<AStage> stage_;
-  bool is_over_ = false;
-};
-
-/// The actor of one worker. It ends when work() has returned or thrown.
-template <class AStage>
-class StageWorker : public Actor {
- public:
-  using Protocol = actors::Protocol<RunStage>;
-  explicit StageWorker(std::shared_ptr<StagePresence<AStage>> presence)
-      : presence_(std::move(presence)) {}
-
-  Task<> on(RunStage) {
-    AStage& stage = *presence_->stage();
-    try {
-      co_await work(stage);
-    } catch (...) {
-      stage.state->fail_by_exception(stage.who);
-    }
-    presence_->end();
-    stop();
-  }
-
- private:
-  virtual Task<> work(AStage& stage) = 0;
-
-  std::shared_ptr<StagePresence<AStage>> presence_;
-};
+}
 
 /// Handles values until the channel before the stage is closed and empty.
 template <class In, class Out, class F>
-class StageActor final : public StageWorker<Stage<In, Out, F>> {
- public:
-  using AStage = Stage<In, Out, F>;
-  using StageWorker<AStage>::StageWorker;
-
- private:
-  Task<> work(AStage& stage) override {
-    F function{stage.function};
-    bool goes_on = true;
-    while (goes_on && !stage.state->is_failed()) {
-      Task<bool> step =
-          stage.is_ordered ? ordered_step(stage, function) : plain_step(stage, function);
-      goes_on = co_await std::move(step);
-    }
-  }
-
-  Task<bool> plain_step(AStage& stage, F& function) {
-    std::optional<In> value = co_await stage.in.receive();
+Task<> run_stage(Stage& stage, F function, Channel<In> in, Channel<Out> out) {
+  for (bool goes_on = true; goes_on && !stage.is_failed();) {
+    std::optional<In> value = co_await in.receive();
     if (!value) {
-      co_return false;
+      break;
     }
     std::optional<Out> result = co_await call_stage(function, std::move(*value));
-    co_return co_await send(stage, std::move(result));
+    if (result) {
+      goes_on = co_await out.send(std::move(*result));
+    }
   }
+}
 
-  Task<bool> ordered_step(AStage& stage, F& function) {
+/// The same for one of several workers that keep the order.
+template <class In, class Out, class F>
+Task<> run_ordered_stage(Stage& stage, F function, Channel<In> in, Channel<Out> out) {
+  for (bool goes_on = true; goes_on && !stage.is_failed();) {
     const std::optional<std::uint64_t> number = co_await stage.next_number.receive();
     if (!number) {
-      co_return false;
+      break;
     }
-    std::optional<In> value = co_await stage.in.receive();
+    std::optional<In> value = co_await in.receive();
     if (!value) {
       stage.next_number.close();
-      co_return false;
+      break;
     }
     (void)stage.next_number.try_send(*number + 1);
     std::optional<Out> result = co_await call_stage(function, std::move(*value));
     auto waiting = stage.turns[*number % stage.options.workers].receive();
     const std::optional<bool> turn = co_await waiting;
     if (!turn) {
-      co_return false;
+      break;
     }
-    const bool is_sent = co_await send(stage, std::move(result));
+    if (result) {
+      goes_on = co_await out.send(std::move(*result));
+    }
     (void)stage.turns[(*number + 1) % stage.options.workers].try_send(true);
-    co_return is_sent;
   }
-
-  Task<bool> send(AStage& stage, std::optional<Out> result) {
-    if (!result) {
-      co_return true;
-    }
-    co_return co_await stage.out.send(std::move(*result));
-  }
-};
-
-/// Calls the source's function until it returns nothing.
-template <class T, class F>
-class SourceActor final : public StageWorker<Stage<T, T, F>> {
- public:
-  using StageWorker<Stage<T, T, F>>::StageWorker;
-
- private:
-  Task<> work(Stage<T, T, F>& stage) override {
-    // Its next value would be dropped, and it may wait for that value for ever.
-    stage.state->on_failure([source = this->self()] { SystemCore::stop(source); });
-    bool goes_on = true;
-    while (goes_on && !stage.state->is_failed()) {
-      std::optional<T> value = co_await call_stage(stage.function);
-      if (!value) {
-        break;
-      }
-      goes_on = co_await stage.out.send(std::move(*value));
-    }
-  }
-};
+}
 
 template <class T, class F>
-class SinkActor final : public StageWorker<Stage<T, T, F>> {
- public:
-  using StageWorker<Stage<T, T, F>>::StageWorker;
-
- private:
-  Task<> work(Stage<T, T, F>& stage) override {
-    while (!stage.state->is_failed()) {
-      std::optional<T> value = co_await stage.in.receive();
-      if (!value) {
-        break;
-      }
-      co_await call_sink(stage.function, std::move(*value));
-      stage.report->count.fetch_add(1, std::memory_order_relaxed);
+Task<> run_sink(Stage& stage, F& function, Channel<T> in) {
+  while (!stage.is_failed()) {
+    std::optional<T> value = co_await in.receive();
+    if (!value) {
+      break;
     }
+    co_await call_sink(function, std::move(*value));
+    stage.report->count.fetch_add(1, std::memory_order_relaxed);
   }
-};
+}
 
 /// The stages of a pipeline that has not started yet.
 struct PipelinePlan {
@@ -373,38 +262,10 @@ struct PipelinePlan {
   ActorCell* parent = nullptr;  ///< the parent of all stages; null for none
   std::shared_ptr<PipelineState> state = std::make_shared<PipelineState>();
   std::shared_ptr<PipelineReport> report = std::make_shared<PipelineReport>(state);
-  /// One function for each worker, from the source on.
-  std::vector<std::function<base::Result<void>()>> starters;
+  std::vector<std::shared_ptr<Stage>> stages;  ///< from the source on
 
-  template <class A, class AStage>
-  void add_worker(const std::shared_ptr<AStage>& stage) {
-    state->has_own_schedulers |= stage->options.scheduler != nullptr;
-    starters.push_back([this_system = system, this_parent = parent, stage]() -> base::Result<void> {
-      // Keep the guard until the spawn has ended: if the spawn fails, that is the error to report.
-      const auto guard = std::make_shared<StagePresence<AStage>>(stage);
-      auto maker = make_maker<A>(guard);
-      SpawnOptions spawn{.name = stage->options.name,
-                         .restart = {.restart = Restart::temporary},
-                         .scheduler = stage->options.scheduler};
-      const auto spawned =
-          this_system->spawn_any(actor_type<A>(), std::move(maker), std::move(spawn), this_parent);
-      if (!spawned.ok()) {
-        stage->state->fail("it could not be started: " + spawned.error().text());
-        return spawned.error();
-      }
-      // If the actor has ended already, its guard has reported that.
-      (void)ActorRef<A>{spawned.value()}.tell(RunStage{});
-      return {};
-    });
-  }
-  template <class T, class F>
-  void add_sink(F function, const StageOptions& options, const Channel<T>& in) {
-    const auto sink =
-        std::make_shared<Stage<T, T, F>>(std::move(function), options, in, in, report);
-    sink->who = "the sink";
-    sink->stop_error = "the sink was stopped";
-    add_worker<SinkActor<T, F>>(sink);
-  }
+  Stage& add(StageOptions options, std::function<Task<>(Stage&)> work,
+             std::function<void()> close_channel);
   /// Throws std::logic_error if the plan was moved from, or started.
   void check_unused() const;
   /// Starts the stages, the sink first, and lets go of them. If one cannot start, the others end.
@@ -455,25 +316,15 @@ class Pipeline {
   template <class F>
   [[nodiscard]] auto then(F function, StageOptions options = {}) && {
     using Out = detail::StageValue<F, T>;
-    using AStage = detail::Stage<T, Out, F>;
     plan_.check_unused();
     options.workers = std::max(options.workers, 1U);
     const Channel<Out> next = detail::stage_channel<Out>(options.buffer);
-    const auto stage =
-        std::make_shared<AStage>(std::move(function), options, out_, next, plan_.report);
-    // Weak, because the stage owns the state. A destroyed stage has closed its channels.
-    plan_.state->on_failure([failing = std::weak_ptr<AStage>{stage}] {
-      if (const auto open = failing.lock()) {
-        open->out.close();
-        open->next_number.close();
-        for (const auto& turn : open->turns) {
-          turn.close();
-        }
-      }
-    });
-    for (std::uint32_t i = 0; i < options.workers; ++i) {
-      plan_.add_worker<detail::StageActor<T, Out, F>>(stage);
-    }
+    auto work = [shared = std::make_shared<F>(std::move(function)), in = out_,
+                 next](detail::Stage& stage) {
+      return stage.turns.empty() ? detail::run_stage(stage, *shared, in, next)
+                                 : detail::run_ordered_stage(stage, *shared, in, next);
+    };
+    plan_.add(std::move(options), std::move(work), [next] { next.close(); });
     return Pipeline<Out>{std::move(plan_), next};
   }
 
@@ -492,7 +343,13 @@ class Pipeline {
       return base::Error{base::Errc::invalid_argument,
  "a sink has one worker: remove its .workers, and do parallel work in then()"};
     }
-    plan_.add_sink(std::move(function), options, out_);
+    options.workers = 1;
+    auto work = [shared = std::make_shared<F>(std::move(function)),
+                 in = out_](detail::Stage& stage) { return detail::run_sink(stage, *shared, in); };
+    detail::Stage& sink =
+        plan_.add(std::move(options), std::move(work), [in = out_] { in.close(); });
+    sink.who = "the sink";
+    sink.stop_error = "the sink was stopped";
     const auto started = plan_.start();
     if (!started.ok()) {
       return started.error();
@@ -512,10 +369,10 @@ template <class F>
   using T = StageValue<F>;
   options.workers = 1;
   const Channel<T> out = stage_channel<T>(options.buffer);
-  const auto stage =
-      std::make_shared<Stage<T, T, F>>(std::move(source), options, out, out, plan.report);
-  plan.state->on_failure([out] { out.close(); });
-  plan.add_worker<SourceActor<T, F>>(stage);
+  auto work = [shared = std::make_shared<F>(std::move(source)), out](Stage& stage) {
+    return run_source(stage, *shared, out);
+  };
+  plan.add(std::move(options), std::move(work), [out] { out.close(); });
   return Pipeline<T>{std::move(plan), out};
 }
 template <class T>
