@@ -64,7 +64,6 @@ class Watchdog {
 
  private:
   struct State;
-  static void arm(const std::shared_ptr<State>& state);
 
   /// Shared with the timer, which may run while the watchdog is destroyed.
   std::shared_ptr<State> state_;
