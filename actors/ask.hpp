@@ -26,8 +26,6 @@ namespace detail {
 
 template <class R>
 struct IsStream : std::false_type {};
-struct OneReady;
-template <class T>
 struct AnyReady;
 
 /// The error of a block that is not a reply of the expected type.
@@ -133,8 +131,6 @@ class OpenAsk {
   [[nodiscard]] SimulatedWait simulated_wait() const;
 
  private:
-  friend struct detail::OneReady;
-  template <class T>
   friend struct detail::AnyReady;
   friend class Actor;
   friend class PipedReplies;

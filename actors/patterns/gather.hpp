@@ -4,6 +4,8 @@
 #include <coroutine>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <span>
 #include <stdexcept>
 #include <tuple>
 #include <type_traits>
@@ -18,27 +20,19 @@ namespace troupe::actors {
 
 namespace detail {
 
-struct OneReady {
-  OpenAsk& ask;
-  [[nodiscard]] bool await_ready() const { return false; }
-  bool await_suspend(std::coroutine_handle<> waiting) { return ask.suspend(waiting); }
-  void await_resume() const {}
-};
-
 /// Waits until one of several asks is ready.
-template <class T>
 struct AnyReady {
-  std::vector<Ask<T>*>& asks;
+  std::span<OpenAsk* const> asks;
   [[nodiscard]] bool await_ready() const { return false; }
   bool await_suspend(std::coroutine_handle<> waiting) {
-    if (std::any_of(asks.begin(), asks.end(), [](const auto* ask) { return ask->is_ready(); })) {
+    if (std::ranges::any_of(asks, &OpenAsk::is_ready)) {
       return Suspension::pause_if_due(waiting);
     }
     if (asks.size() == 1) {
       return asks.front()->suspend(waiting);
     }
     const Suspension suspension = Suspension::of_current_actor(waiting);
-    for (Ask<T>* ask : asks) {
+    for (OpenAsk* ask : asks) {
       ask->note_wait();
       ask->resume_when_ready(suspension);
     }
@@ -51,8 +45,8 @@ template <class... Ts>
 Task<std::tuple<AskResult<Ts>...>> gather_tuple(std::tuple<Ask<Ts>...> asks) {
   std::vector<OpenAsk*> open =
       std::apply([](auto&... ask) { return std::vector<OpenAsk*>{&ask...}; }, asks);
-  for (OpenAsk* ask : open) {
-    OneReady ready{*ask};
+  for (OpenAsk* const& ask : open) {
+    AnyReady ready{{&ask, 1}};
     co_await ready;
   }
   co_return std::apply([](auto&... ask) { return std::tuple<AskResult<Ts>...>{ask.take()...}; },
@@ -97,21 +91,18 @@ template <class T>
   if (asks.empty()) {
     throw std::invalid_argument{"first_of() of no asks would wait for ever"};
   }
-  std::vector<Ask<T>*> open;
+  std::vector<OpenAsk*> open;
   for (Ask<T>& ask : asks) {
     open.push_back(&ask);
   }
   for (;;) {
-    detail::AnyReady<T> any{open};
+    detail::AnyReady any{open};
     co_await any;
-    for (std::size_t i = 0; i < open.size();) {
-      if (!open[i]->is_ready()) {
-        ++i;
-        continue;
-      }
-      const auto index = static_cast<std::size_t>(open[i] - asks.data());
-      AskResult<T> result = open[i]->take();
-      open.erase(open.begin() + static_cast<std::ptrdiff_t>(i));
+    const auto next_ready = [&open] { return std::ranges::find_if(open, &OpenAsk::is_ready); };
+    for (auto ready = next_ready(); ready != open.end(); ready = next_ready()) {
+      const auto index = static_cast<std::size_t>(static_cast<Ask<T>*>(*ready) - asks.data());
+      AskResult<T> result = asks[index].take();
+      open.erase(ready);
       if (open.empty() || result.ok() || result.error().kind == AskError::Kind::refusal) {
         co_return FirstReply<T>{index, std::move(result)};
       }
@@ -131,18 +122,13 @@ template <class A, class M>
                                                                M message,
                                                                AskAllOptions options = {}) {
   std::vector<AskResult<ReplyOf<M>>> results;
-  std::vector<Ask<ReplyOf<M>>> open;
+  std::deque<Ask<ReplyOf<M>>> open;
   const std::size_t window = std::max<std::size_t>(options.at_once_max, 1);
-  for (std::size_t begun = 0; results.size() < actors.size();) {
-    for (; begun < actors.size() && begun - results.size() < window; ++begun) {
-      Ask<ReplyOf<M>> next = actors[begun].ask(M{message}, options.timeout);
-      if (open.size() < window) {
-        open.push_back(std::move(next));
-      } else {
-        open[begun % window] = std::move(next);
-      }
+  for (auto next = actors.begin(); results.size() < actors.size(); open.pop_front()) {
+    for (; next != actors.end() && open.size() < window; ++next) {
+      open.push_back(next->ask(M{message}, options.timeout));
     }
-    Ask<ReplyOf<M>>& oldest = open[results.size() % window];
+    Ask<ReplyOf<M>>& oldest = open.front();
     results.push_back(co_await oldest);
   }
   co_return results;
