@@ -89,7 +89,7 @@ void WaitingSend::wait_for_room() {
   if (ActorCell* receiver = to_->local_cell()) {
     receiver->wait_for_room(shared_from_this());
   } else {
-    leave_node();
+    leave_node(pause_min);
   }
 }
 
@@ -205,17 +205,8 @@ void WaitingSend::attempt_later(base::Duration pause) {
     return;
   }
   (void)system.timers().add(system.clock().now() + pause, [self = shared_from_this(), pause] {
-    if (!self->attempt_remote()) {
-      self->await_room_elsewhere(std::min(2 * pause, pause_max));
-    }
+    self->leave_node(std::min(2 * pause, pause_max));
   });
-}
-
-/// Sends to another node, and waits for room there.
-void WaitingSend::leave_node() {
-  if (!attempt_remote()) {
-    await_room_elsewhere(pause_min);
-  }
 }
 
 /// A name writes its holder into a message that it passes on. If it has not, earlier messages wait
@@ -238,7 +229,12 @@ bool WaitingSend::queue_at_holder(base::ActorId refuser) {
   return true;
 }
 
-void WaitingSend::await_room_elsewhere(base::Duration pause) {
+/// Sends to another node, and waits for room there: for `pause`, if nobody tells when there is
+/// some.
+void WaitingSend::leave_node(base::Duration pause) {
+  if (attempt_remote()) {
+    return;
+  }
   const auto retry = [self = shared_from_this(), before = to_->reached(target_)] {
     if (self->attempt_remote()) {
       return true;
@@ -274,7 +270,7 @@ void WaitingSend::leave() {
 void WaitingSend::finish(base::Outcome outcome) {
   if (outcome == base::Outcome::stopped && waits_at_holder_.exchange(false) && to_->exists() &&
       !to_->system().blocked_sends().is_closed_for(*this)) {
-    leave_node();  // the name has a next holder, or says why not
+    leave_node(pause_min);  // the name has a next holder, or says why not
     return;
   }
   // The actor may have fallen asleep or moved meanwhile. Then the message follows its mailbox.
@@ -361,22 +357,17 @@ void BlockedSends::finish_closed() {
 
 Send::Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout,
            WaitingSend::Until until) {
+  if (to == nullptr || !to->exists()) {
+    outcome_ = to == nullptr ? base::Outcome::no_such_actor : base::Outcome::stopped;
+    return;
+  }
   message->target = target;
   if (const ActorCell* sender = ActorCell::current()) {
     message->sender = sender->id();
     sender->continue_trace(message);
   }
-  const base::TimePoint deadline = to != nullptr && to->exists()
-                                       ? base::later(to->system().clock().now(), timeout)
-                                       : base::TimePoint{};
+  const base::TimePoint deadline = base::later(to->system().clock().now(), timeout);
   waiting_ = std::make_shared<WaitingSend>(to, std::move(message), deadline, until);
-}
-
-Send::Send(base::Outcome outcome)
-    : Send(nullptr, {}, Envelope{make_block(0, Answerable::no)}, {}) {
-  const base::MutexLock lock{waiting_->mutex_};
-  waiting_->is_over_ = true;
-  waiting_->outcome_ = outcome;
 }
 
 Send::~Send() {
@@ -391,7 +382,7 @@ Send::~Send() {
 bool Send::await_suspend(std::coroutine_handle<> sender) {
   StoredActor* state = ActorCell::current_stored();
   // An actor's message to itself has to see whether its own handler holds the mailbox.
-  if (state != nullptr && waiting_ && waiting_->to_ != nullptr && waiting_->to_->exists() &&
+  if (state != nullptr && waiting_ && waiting_->to_->exists() &&
       waiting_->to_.get() != &state->cell()) {
     waiting_->begin(Suspension::of_current_actor(sender));
     state->keeper().call_when_stored([waiting = waiting_] { waiting->leave(); },
@@ -418,7 +409,7 @@ base::Outcome Send::get() {
         "tell(), or pass the message to a thread of your own"};
   }
   // A link would still accept the message, but the others drop what a departed node sends.
-  if (waiting_ && waiting_->to_ != nullptr && waiting_->to_->exists() &&
+  if (waiting_ && waiting_->to_->exists() &&
       waiting_->to_->system().blocked_sends().is_closed_for(*waiting_)) {
     waiting_->finish(base::Outcome::stopped);
   }
@@ -458,10 +449,8 @@ bool Send::is_done_at_once() {
   if (const base::MutexLock lock{waiting_->mutex_}; waiting_->is_over_) {
     return true;  // a second get()
   }
-  MessageSink* to = waiting_->to_.get();
-  if (to == nullptr || !to->exists()) {
-    base::MutexLock lock{waiting_->mutex_};
-    waiting_->outcome_ = to == nullptr ? base::Outcome::no_such_actor : base::Outcome::stopped;
+  if (!waiting_->to_->exists()) {
+    waiting_->finish(base::Outcome::stopped);
     return true;
   }
   const bool needs_receipt =
@@ -471,7 +460,7 @@ bool Send::is_done_at_once() {
 
 base::Outcome Send::await_resume() {
   if (!waiting_) {
-    return base::Outcome::cancelled;  // the object was moved from
+    return outcome_;
   }
   base::MutexLock lock{waiting_->mutex_};
   return waiting_->outcome_;

@@ -26,9 +26,7 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   /// What a message to another node waits for.
   enum class Until : std::uint8_t { receipt, room };
 
-  /// `to` is null for an empty reference.
-  WaitingSend(MessageSink* to, Envelope message, base::TimePoint deadline,
-              Until until = Until::receipt);
+  WaitingSend(MessageSink* to, Envelope message, base::TimePoint deadline, Until until);
 
   [[nodiscard]] base::TimePoint deadline() const { return deadline_; }
   [[nodiscard]] base::ActorId sender() const { return sender_id_; }
@@ -54,8 +52,7 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   void block();
   void block_in(Simulation& simulation);
   void leave();
-  void leave_node();
-  void await_room_elsewhere(base::Duration pause);
+  void leave_node(base::Duration pause);
   [[nodiscard]] bool queue_at_holder(base::ActorId refuser);
   [[nodiscard]] bool attempt_remote();
   [[nodiscard]] bool attempt_as_tell();
@@ -107,7 +104,7 @@ class [[nodiscard]] Send {
   Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout,
        WaitingSend::Until until = WaitingSend::Until::receipt);
   /// One that has ended.
-  explicit Send(base::Outcome outcome);
+  explicit Send(base::Outcome outcome) : outcome_(outcome) {}
   ~Send();
   Send(Send&& other) noexcept = default;
   Send& operator=(Send&&) = delete;
@@ -125,7 +122,8 @@ class [[nodiscard]] Send {
  private:
   [[nodiscard]] bool is_done_at_once();
 
-  std::shared_ptr<WaitingSend> waiting_;
+  std::shared_ptr<WaitingSend> waiting_;              ///< null if nothing was sent, or after a move
+  base::Outcome outcome_ = base::Outcome::cancelled;  ///< in these cases
 };
 
 }  // namespace troupe::actors
