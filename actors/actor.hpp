@@ -444,14 +444,15 @@ class Actor {
   /// unless the Protocol has M.
   template <base::Message M>
   TimerId after(base::WaitTime delay, M message) {
-    return add_timer(delay, message_type<M>, message_maker(std::move(message)));
+    return add_timer(delay, /*repeats=*/false, message_type<M>, message_maker(std::move(message)));
   }
   /// Sends this actor a message at every multiple of `interval` from now on. While one of them
   /// waits in the mailbox, further ones are left out. Throws like after(), and
   /// std::invalid_argument unless `interval` is positive.
   template <base::Message M>
   TimerId every(base::WaitTime interval, M message) {
-    return add_repeated_timer(interval, message_type<M>, message_maker(std::move(message)));
+    return add_timer(interval, /*repeats=*/true, message_type<M>,
+                     message_maker(std::move(message)));
   }
   /// Stops a timer, also if its message waits in the mailbox or the stash already. Does nothing if
   /// the timer has ended, or never existed.
@@ -546,9 +547,8 @@ class Actor {
     return
         [message = std::move(message)] { return actors::as_message(M{message}, Answerable::yes); };
   }
-  TimerId add_timer(base::Duration delay, const MessageType& message, MessageMaker maker);
-  TimerId add_repeated_timer(base::Duration interval, const MessageType& message,
-                             MessageMaker maker);
+  TimerId add_timer(base::Duration delay, bool repeats, const MessageType& message,
+                    MessageMaker maker);
   void give_command(Names::Order order, const std::string& name) const;
   void deliver_any(const AnyRef& to, const Envelope& message, const DeliveryOptions& options,
                    const DeliveryTraits& traits);

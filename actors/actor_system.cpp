@@ -30,16 +30,6 @@ void end_unused(Scheduler* scheduler) {
   }
 }
 
-void note_simulated(ActorCell& child, bool lacks_thread, ActorCell* parent) {
-  if (lacks_thread) {
-    child.parts().lacks_own_thread = true;
-  }
-  // On a node, the child of such a worker would run in the worker's process.
-  if (parent != nullptr && parent->parts().lacks_own_process) {
-    child.parts().lacks_own_process = true;
-  }
-}
-
 /// Apart, so that a right spawn pays nothing for these texts.
 [[gnu::cold, gnu::noinline]] base::Result<AnyRef> wrong_spawn(ActorCell* parent, const SpawnOptions& options) {
   if (auto checked = check_spawn(options); !checked.ok()) {
@@ -134,12 +124,15 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr&& ma
     return base::Error{base::Errc::limit_exceeded,
                        std::to_string(actors_max) + " actors live in this process"};
   }
-  const bool lacks_thread = options.own_thread && scheduler == &core_.scheduler();
   ActorCell& supervisor = parent != nullptr ? *parent : core_.root();
   const base::ActorId id =
       child->begin_life(type, std::move(maker), options, &supervisor, *scheduler);
-  if (!has_own_threads_) {
-    note_simulated(*child, lacks_thread, parent);
+  if (!has_own_threads_ && options.own_thread && scheduler == &core_.scheduler()) {
+    child->parts().lacks_own_thread = true;
+  }
+  // On a node, the child of such a worker would run in the worker's process.
+  if (!has_own_threads_ && parent != nullptr && parent->parts().lacks_own_process) {
+    child->parts().lacks_own_process = true;
   }
   if (parent != nullptr) {
     parent->family().add(*child);

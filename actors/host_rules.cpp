@@ -9,42 +9,36 @@ namespace troupe::actors {
 
 namespace {
 
-/// Empty if the options for processes fit.
-std::string why_no_own_process(const ActorType& type, const SpawnOptions& options) {
-  if (!options.own_process) {
-    return options.process_bytes_max != 0 || options.process_jobs_max != 0
-               ? "its limits for a process have no effect: add .own_process = true"
-               : "";
-  }
-  if (options.workers == 0) {
-    return "only the workers of a pool can have .own_process: add .workers = 1";
-  }
-  return type.state != nullptr
-             ? "a worker with .own_process cannot store anything: remove TROUPE_STATE"
-             : "";
-}
-
-/// Empty if the class can do what `fails_over` asks for.
-std::string why_no_failover(const std::string& names, const ActorType& type,
-                            const SpawnOptions& options) {
-  if (!options.fails_over) {
-    return "";
-  }
-  if (!names.ends_with("/*") || options.workers > 0) {
-    return "only the actors of a pattern such as room/* need .fails_over, and no pool or "
-           "singleton: "
-           "remove it";
-  }
-  return type.state == nullptr ? ".fails_over notes in the store which actors are awake: add "
-                                 "TROUPE_STATE() to the class"
-                               : "";
-}
-
 constexpr const char* temporary_workers =
     "the workers of a pool always restart: remove Restart::temporary";
 
 bool has_temporary_workers(const SpawnOptions& options) {
   return options.workers > 0 && options.restart.restart == Restart::temporary;
+}
+
+/// Null if the class and the options fit each other.
+const char* why_no_host(const std::string& names, const ActorType& type,
+                        const SpawnOptions& options) {
+  if (has_temporary_workers(options)) {
+    return temporary_workers;
+  }
+  if (!options.own_process && (options.process_bytes_max != 0 || options.process_jobs_max != 0)) {
+    return "its limits for a process have no effect: add .own_process = true";
+  }
+  if (options.own_process && options.workers == 0) {
+    return "only the workers of a pool can have .own_process: add .workers = 1";
+  }
+  if (options.own_process && type.state != nullptr) {
+    return "a worker with .own_process cannot store anything: remove TROUPE_STATE";
+  }
+  if (options.fails_over && (!names.ends_with("/*") || options.workers > 0)) {
+    return "only the actors of a pattern such as room/* need .fails_over, and no pool or "
+           "singleton: remove it";
+  }
+  if (options.fails_over && type.state == nullptr) {
+    return ".fails_over notes in the store which actors are awake: add TROUPE_STATE() to the class";
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -64,14 +58,7 @@ base::Result<void> check_host(const std::string& names, const ActorType& type,
     return base::Error{base::Errc::invalid_argument,
                        "'" + names + "' is neither a name nor a pattern such as account/*"};
   }
-  std::string why = why_no_own_process(type, options);
-  if (why.empty()) {
-    why = why_no_failover(names, type, options);
-  }
-  if (has_temporary_workers(options)) {
-    why = temporary_workers;
-  }
-  if (!why.empty()) {
+  if (const char* const why = why_no_host(names, type, options)) {
     return base::Error{base::Errc::invalid_argument, "'" + names + "' cannot be hosted: " + why};
   }
   return {};
