@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "actors/ask.hpp"
-#include "actors/message/atomic_ref.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/message/message_of.hpp"
 #include "actors/message/message_sink.hpp"
@@ -18,6 +17,7 @@
 #include "actors/message/sink_pointer.hpp"
 #include "actors/send.hpp"
 #include "base/clock.hpp"
+#include "base/mutex.hpp"
 #include "base/wire/message.hpp"
 
 namespace troupe::actors {
@@ -241,29 +241,50 @@ struct std::hash<troupe::actors::AnyRef> {
 template <class T>
 struct std::hash<troupe::actors::ActorRef<T>> : std::hash<troupe::actors::AnyRef> {};
 
+/// It takes a lock, because a reference to a name is
+/// counted. Every memory order acts as the strongest.
 template <std::derived_from<troupe::actors::AnyRef> Ref>
-struct std::atomic<Ref> : troupe::actors::detail::AtomicRef<Ref> {
-  using troupe::actors::detail::AtomicRef<Ref>::AtomicRef;
-  using troupe::actors::detail::AtomicRef<Ref>::operator=;
+struct std::atomic<Ref> {
+  static constexpr bool is_always_lock_free = false;
+
+  atomic() = default;
+  atomic(const Ref& ref) : ref_(ref) {}
+
+  [[nodiscard]] bool is_lock_free() const { return false; }
+  operator Ref() const { return load(); }
+  atomic& operator=(const Ref& ref) {
+    store(ref);
+    return *this;
+  }
+  [[nodiscard]] Ref load(std::memory_order = {}) const {
+    const troupe::base::MutexLock lock{mutex_};
+    return ref_;
+  }
+  void store(const Ref& ref, std::memory_order = {}) { exchange(ref); }
+  Ref exchange(const Ref& ref, std::memory_order = {}) {
+    const troupe::base::MutexLock lock{mutex_};
+    return std::exchange(ref_, ref);
+  }
+  bool compare_exchange_strong(Ref& expected, const Ref& ref, auto... /*orders*/) {
+    const troupe::base::MutexLock lock{mutex_};
+    const bool is_expected = ref_ == expected;
+    if (is_expected) {
+      ref_ = ref;
+    } else {
+      expected = ref_;
+    }
+    return is_expected;
+  }
+  bool compare_exchange_weak(Ref& expected, const Ref& ref, auto... /*orders*/) {
+    return compare_exchange_strong(expected, ref);
+  }
+
+ private:
+  mutable troupe::base::Mutex mutex_;
+  Ref ref_ TROUPE_GUARDED_BY(mutex_);
 };
 
 /// On the wire a reference is a list: node, incarnation, actor number, name. An empty one is nil.
-template <class T>
-struct troupe::base::WireCodec<troupe::actors::ActorRef<T>> {
-  static std::string_view schema() { return "ref"; }
-  static void encode(WireWriter& out, const actors::ActorRef<T>& ref) {
-    actors::detail::encode_ref(out, ref);
-  }
-  static bool decode(WireReader& in, actors::ActorRef<T>& ref) {
-    actors::AnyRef any;
-    if (!actors::detail::decode_ref(in, any)) {
-      return false;
-    }
-    ref = actors::ActorRef<T>{any};
-    return true;
-  }
-};
-
 template <>
 struct troupe::base::WireCodec<troupe::actors::AnyRef> {
   static std::string_view schema() { return "ref"; }
@@ -274,3 +295,6 @@ struct troupe::base::WireCodec<troupe::actors::AnyRef> {
     return actors::detail::decode_ref(in, ref);
   }
 };
+
+template <class T>
+struct troupe::base::WireCodec<troupe::actors::ActorRef<T>> : WireCodec<troupe::actors::AnyRef> {};

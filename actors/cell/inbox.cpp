@@ -54,7 +54,7 @@ Inbox::~Inbox() {
 }
 
 std::string_view Inbox::type_name() const {
-  const ActorType* type = type_;
+  const ActorType* type = type_.load(std::memory_order_acquire);
   return type != nullptr ? type->name : std::string_view{};
 }
 
@@ -63,7 +63,7 @@ base::ActorId Inbox::open(const ActorType& type, const SpawnOptions& options,
   const std::uint64_t last = id_.load(std::memory_order_relaxed);
   const std::uint64_t generation = ((last >> 32U) + 1) & 0x7FFF'FFFFU;
   const std::uint64_t id = (generation << 32U) | index();
-  type_ = &type;
+  set_type(type);
   mailbox_.set_messages_max(std::clamp(options.mailbox_messages_max, 1U, Mailbox::messages_limit));
   const bool is_plain = options.has_plain_mailbox();
   if (!is_plain || intake_.load(std::memory_order_acquire) != nullptr) {
@@ -171,11 +171,13 @@ base::Outcome Inbox::deliver(Envelope&& envelope) {
 }
 
 Inbox::Takes Inbox::plain_takes() const {
-  return PrivateMessages::of(type_.acquire()->protocol) != nullptr ? Takes::guarded : Takes::plain;
+  return PrivateMessages::of(type_.load(std::memory_order_acquire)->protocol) != nullptr
+             ? Takes::guarded
+             : Takes::plain;
 }
 
 bool Inbox::is_private(std::uint32_t type_id) const {
-  const ActorType* const type = type_.acquire();
+  const ActorType* const type = type_.load(std::memory_order_acquire);
   const PrivateMessages* const hidden =
       type != nullptr ? PrivateMessages::of(type->protocol) : nullptr;
   // Only nodes send these, and a client could wrap a private message in them.
@@ -315,7 +317,7 @@ bool Inbox::deliver_reserved(MessageChain::Common common, std::span<const base::
 }
 
 bool Inbox::can_read(const MessageBlock& message) const {
-  const ActorType* type = type_;
+  const ActorType* type = type_.load(std::memory_order_acquire);
   if (message.type != nullptr || type == nullptr) {
     return true;
   }

@@ -81,12 +81,13 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   /// The class of the present actor, or else of the last one. Empty if there was none.
   [[nodiscard]] std::string_view type_name() const;
   [[nodiscard]] KindId kind() const {
-    const ActorType* type = type_.acquire();
+    const ActorType* type = type_.load(std::memory_order_acquire);
     return type != nullptr ? type->kind : other_kind;
   }
   /// Whether that class has TROUPE_STATE.
   [[nodiscard, gnu::always_inline]] bool remembers() const {
-    return type_ != nullptr && type_->state != nullptr;
+    const ActorType* type = type_.load(std::memory_order_relaxed);
+    return type != nullptr && type->state != nullptr;
   }
   /// Why the last actor ended.
   [[nodiscard]] ExitReason exit_reason() const { return exit_reason_; }
@@ -122,10 +123,10 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   /// The cell has no actor from now on. Returns when no sender can add a message to the last one.
   void vacate();
 
-  [[nodiscard]] const ActorType& type() const { return *type_; }
+  [[nodiscard]] const ActorType& type() const { return *type_.load(std::memory_order_relaxed); }
   /// Thread-safe. Whether the present or last actor has a name in the cluster.
   [[nodiscard]] bool has_epoch() const { return counts_senders_.load(std::memory_order_acquire); }
-  void set_type(const ActorType& type) { type_ = &type; }
+  void set_type(const ActorType& type) { type_.store(&type, std::memory_order_release); }
   [[nodiscard]] Scheduler& scheduler() const { return *scheduler_.load(std::memory_order_relaxed); }
   [[nodiscard]] bool is_for_this_actor(const MessageBlock& message) const {
     return message.target.value == id_.load(std::memory_order_relaxed);
@@ -193,7 +194,7 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   // The first cache line is read by every sender, and rarely written.
   /// The actor's number or, with vacant_bit, that of the last one. The low half is the index.
   std::atomic<std::uint64_t> id_;
-  WatchedPointer<const ActorType> type_;
+  std::atomic<const ActorType*> type_{nullptr};  ///< the object lives forever
   /// Made by a mailbox policy, or by the first sender that waits for room. Lives as long as the
   /// cell.
   std::atomic<Intake*> intake_{nullptr};

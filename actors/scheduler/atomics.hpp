@@ -21,24 +21,4 @@ struct StdAtomics {
   [[nodiscard]] static bool has_heavy_fence();
 };
 
-/// A pointer that one thread sets at a time, and that any thread may read. The object lives
-/// forever.
-template <class T>
-class WatchedPointer {
- public:
-  WatchedPointer() = default;
-  WatchedPointer& operator=(T* pointer) {
-    pointer_.store(pointer, std::memory_order_release);
-    return *this;
-  }
-  /// For threads other than the one that has set it.
-  [[nodiscard]] T* acquire() const { return pointer_.load(std::memory_order_acquire); }
-  operator T*() const { return pointer_.load(std::memory_order_relaxed); }
-  T* operator->() const { return pointer_.load(std::memory_order_relaxed); }
-  T& operator*() const { return *pointer_.load(std::memory_order_relaxed); }
-
- private:
-  std::atomic<T*> pointer_{nullptr};
-};
-
 }  // namespace troupe::actors
