@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <system_error>
+#include <utility>
 
 #include "actors/scheduler/thread_guard.hpp"
 #include "base/blocked_signals.hpp"
@@ -22,19 +23,15 @@ void OwnThread::schedule(Runnable& runnable) {
 }
 
 bool OwnThread::begin() {
-  {
-    base::MutexLock lock{mutex_};
-    is_ending_ = false;
-    has_thread_ = true;
-  }
+  base::MutexLock lock{mutex_};
+  is_ending_ = false;
   try {
     thread_ = std::thread{[this] { work(); }};
-    return true;
+    has_thread_ = true;
   } catch (const std::system_error&) {
-    base::MutexLock lock{mutex_};
     has_thread_ = false;
-    return false;
   }
+  return has_thread_;
 }
 
 void OwnThread::end() {
@@ -62,35 +59,29 @@ void OwnThread::join() {
 void OwnThread::work() {
   base::name_this_thread("own-thread");
   guard_this_thread();
-  for (;;) {
-    Runnable* next = nullptr;
-    std::deque<Runnable*> left;
-    {
-      base::MutexLock lock{mutex_};
-      current_.runnable = nullptr;
-      while (runnables_.empty() && !is_ending_) {
-        changed_.wait(mutex_);
-      }
-      if (is_ending_) {
-        left.swap(runnables_);
-        has_thread_ = false;
-      } else {
-        next = runnables_.front();
-        runnables_.pop_front();
-        current_ = {current_.number + 1, next};
-      }
+  base::MutexLock lock{mutex_};
+  while (!is_ending_) {
+    if (runnables_.empty()) {
+      changed_.wait(mutex_);
+      continue;
     }
-    if (next == nullptr) {
-      for (Runnable* runnable : left) {
-        rest_.schedule(*runnable);
-      }
-      return;
-    }
+    Runnable* const next = runnables_.front();
+    runnables_.pop_front();
+    current_ = {current_.number + 1, next};
+    lock.unlock();
     // Short turns, because no other actor needs this thread. So a turn's length shows how long a
     // handler has been running.
     if (next->run(Turn{.messages_max = 1}) == Runnable::After::again) {
       schedule(*next);
     }
+    lock.lock();
+    current_.runnable = nullptr;
+  }
+  has_thread_ = false;
+  const std::deque<Runnable*> left = std::exchange(runnables_, {});
+  lock.unlock();
+  for (Runnable* runnable : left) {
+    rest_.schedule(*runnable);
   }
 }
 

@@ -74,34 +74,17 @@ base::ActorId BlockingCalls::start(std::unique_ptr<detail::BlockingFunction> fun
       Envelope::of(BlockKind::message, blocking_message<CallPointer>, call, Answerable::yes),
       base::Duration::max());
   // Here and not on delivery, because the message may wait for the store.
-  if (system().requests().is_open(request) && call->deadline != base::time_never) {
-    set_timer(call, request);
+  const base::MutexLock lock{mutex_};
+  if (!call->has_ended && system().requests().is_open(request) &&
+      call->deadline != base::time_never) {
+    call->request = request;
+    call->timer = system().timers().add(call->deadline, [this, weak = std::weak_ptr{call}] {
+      if (const CallPointer late = weak.lock()) {
+        expire(late);
+      }
+    });
   }
   return request;
-}
-
-void BlockingCalls::set_timer(const CallPointer& call, base::ActorId request) {
-  {
-    const base::MutexLock lock{mutex_};
-    if (call->has_ended) {
-      return;
-    }
-    call->request = request;
-  }
-  const Timers::Id timer =
-      system().timers().add(call->deadline, [this, weak = std::weak_ptr{call}] {
-        if (const CallPointer late = weak.lock()) {
-          expire(late);
-        }
-      });
-  {
-    const base::MutexLock lock{mutex_};
-    if (!call->has_ended) {
-      call->timer = timer;
-      return;
-    }
-  }
-  system().timers().cancel(timer);
 }
 
 base::Outcome BlockingCalls::deliver(Envelope&& envelope) {

@@ -56,7 +56,6 @@ class BlockingCalls final : public MessageSink {
   /// Shared by its message, the lists here and the runner.
   using CallPointer = std::shared_ptr<Call>;
 
-  void set_timer(const CallPointer& call, base::ActorId request) TROUPE_EXCLUDES(mutex_);
   void begin_queued() TROUPE_EXCLUDES(mutex_);
   void finish(const CallPointer& call) TROUPE_EXCLUDES(mutex_);
   void fail(const CallPointer& call, base::Outcome outcome, const std::string& why)

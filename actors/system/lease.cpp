@@ -5,37 +5,26 @@
 namespace troupe::actors {
 
 void Lease::renew(base::TimePoint until) {
-  std::vector<Paused> paused;
-  {
-    base::MutexLock lock{mutex_};
-    until_.store(until, std::memory_order_release);
-    if (clock_.now() < until) {
-      paused.swap(paused_);
-    }
+  base::MutexLock lock{mutex_};
+  until_.store(until, std::memory_order_release);
+  lock.unlock();
+  if (clock_.now() < until) {
+    go_on();
   }
-  go_on(paused);
 }
 
 void Lease::end_life() {
-  std::vector<Paused> paused;
-  {
-    base::MutexLock lock{mutex_};
-    const std::uint8_t life = life_.load(std::memory_order_relaxed);
-    life_.store(life == 0xFF ? 1 : life + 1, std::memory_order_release);
-    until_.store(base::TimePoint{}, std::memory_order_release);
-    paused.swap(paused_);
-  }
-  go_on(paused);
+  base::MutexLock lock{mutex_};
+  const std::uint8_t life = life_.load(std::memory_order_relaxed);
+  life_.store(life == 0xFF ? 1 : life + 1, std::memory_order_release);
+  until_.store(base::TimePoint{}, std::memory_order_release);
+  lock.unlock();
+  go_on();
 }
 
 void Lease::close() {
-  std::vector<Paused> paused;
-  {
-    base::MutexLock lock{mutex_};
-    is_closed_ = true;
-    paused.swap(paused_);
-  }
-  go_on(paused);
+  is_closed_ = true;
+  go_on();
 }
 
 Lease::Ruling Lease::rule(std::uint8_t life, Runnable& actor, Scheduler& scheduler) {
@@ -57,7 +46,11 @@ Lease::Ruling Lease::rule(std::uint8_t life, Runnable& actor, Scheduler& schedul
   return Ruling::pause;
 }
 
-void Lease::go_on(const std::vector<Paused>& actors) {
+/// An actor that has to pause on asks rule() in vain, and comes here again.
+void Lease::go_on() {
+  base::MutexLock lock{mutex_};
+  const std::vector<Paused> actors = std::exchange(paused_, {});
+  lock.unlock();
   for (const Paused& paused : actors) {
     paused.scheduler->schedule(*paused.actor);
   }

@@ -55,14 +55,14 @@ class Lease {
     Runnable* actor = nullptr;
     Scheduler* scheduler = nullptr;
   };
-  static void go_on(const std::vector<Paused>& actors);
+  void go_on();
 
   const base::Clock& clock_;
   /// Written after life_ and read before it, so that no actor acts on the lease of a later life.
   std::atomic<base::TimePoint> until_{base::time_never};
   std::atomic<std::uint8_t> life_{1};
   base::Mutex mutex_;  // also held to write the two above
-  bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
+  std::atomic<bool> is_closed_{false};
   std::vector<Paused> paused_ TROUPE_GUARDED_BY(mutex_);
   std::atomic<std::uint64_t> boot_{0};
 };
