@@ -158,8 +158,12 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
     case RestartTracker::Action::stop: begin_stop(reason, std::move(text)); return;
     case RestartTracker::Action::escalate:
       system().observer().note(*this, {.what = "given_up", .text = text});
-      tell_parent(Control::child_failed,
-                  Ending{ref(), reason, std::move(text), std::string{label()}});
+      if (const std::uint32_t index = links_.parent.load(); index < ChildLinks::ended) {
+        ActorCell& parent = system().cell(index);
+        parent.push_control(
+            control_envelope(Control::child_failed, parent.id(),
+                             Ending{ref(), reason, std::move(text), std::string{label()}}));
+      }
       return;
   }
 }
@@ -189,14 +193,6 @@ void ActorCell::refuse_requests() {
     }
   };
   (void)system().timers().add(system().clock().now() + refusal_interval, in_turn(again));
-}
-
-void ActorCell::tell_parent(Control control, Ending ending) {
-  const std::uint32_t parent_index = links_.parent.load(std::memory_order_acquire);
-  if (parent_index < ChildLinks::ended) {
-    ActorCell& parent = system().cell(parent_index);
-    parent.push_control(control_envelope(control, parent.id(), std::move(ending)));
-  }
 }
 
 // For the parent.

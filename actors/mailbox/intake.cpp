@@ -80,17 +80,13 @@ void Intake::reserve(const std::shared_ptr<Reservation>& reservation, std::uint3
 void Intake::release(Reservation& reservation) {
   {
     base::MutexLock lock{mutex_};
-    forget(reservation);
+    const auto is_it = [&](const auto& other) { return other.get() == &reservation; };
+    std::erase_if(waiting_, [&](const Waiting& waiting) { return is_it(waiting.reservation); });
+    std::erase_if(reservations_, is_it);
+    note_waiting();
     give_places(reservation.take_all());
   }
   look_again();
-}
-
-void Intake::forget(const Reservation& reservation) {
-  const auto is_it = [&](const auto& other) { return other.get() == &reservation; };
-  std::erase_if(waiting_, [&](const Waiting& waiting) { return is_it(waiting.reservation); });
-  std::erase_if(reservations_, is_it);
-  note_waiting();
 }
 
 bool Intake::is_waiting(base::ActorId sender) const {

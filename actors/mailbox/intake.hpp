@@ -90,7 +90,6 @@ class Intake {
   [[nodiscard]] base::Outcome serve(Waiting& first) TROUPE_REQUIRES(mutex_);
   [[nodiscard]] base::Outcome serve_from_room(Waiting& first) TROUPE_REQUIRES(mutex_);
   static void finish(const Waiting& served, base::Outcome outcome);
-  void forget(const Reservation& reservation) TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool is_waiting(base::ActorId sender) const TROUPE_REQUIRES(mutex_);
   void note_waiting() TROUPE_REQUIRES(mutex_);
   void expire();

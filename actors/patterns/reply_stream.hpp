@@ -139,14 +139,10 @@ class StreamWriter {
       return base::Outcome::stopped;
     }
     std::uint64_t number = 0;
-    switch (door_->enter(caller, number)) {
-      case detail::StreamDoor::Entry::granted:
-        return door_->send(Envelope::of(BlockKind::message, message_type<StreamItem<T>>,
-                                        StreamItem<T>{number, std::move(value)}));
-      case detail::StreamDoor::Entry::wait: return base::Outcome::mailbox_full;
-      case detail::StreamDoor::Entry::over: break;
-    }
-    return base::Outcome::stopped;
+    const base::Outcome entry = door_->enter(caller, number);
+    return entry == base::Outcome::accepted
+               ? door_->send(actors::as_message(StreamItem<T>{number, std::move(value)}))
+               : entry;
   }
 
   std::shared_ptr<detail::StreamDoor> door_;

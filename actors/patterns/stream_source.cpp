@@ -237,20 +237,20 @@ std::shared_ptr<StreamDoor> StreamDoor::open(ActorCell& writer) {
 
 // Writing.
 
-StreamDoor::Entry StreamDoor::enter(Caller caller, std::uint64_t& number) {
+base::Outcome StreamDoor::enter(Caller caller, std::uint64_t& number) {
   base::MutexLock lock{mutex_};
   if (is_closed_ || end_) {
-    return Entry::over;
+    return base::Outcome::stopped;
   }
   // No reader can have asked yet when a handler begins.
   const bool is_early = caller == Caller::cannot_wait && !reader_ && written_ < early_items_max;
   // An earlier item may have left the store and filled the link since the writer was woken.
   const bool was_granted = caller == Caller::has_waited && written_ < demanded_;
   if (!is_granted() && !is_early && !was_granted) {
-    return Entry::wait;
+    return base::Outcome::mailbox_full;
   }
   number = written_++;
-  return Entry::granted;
+  return base::Outcome::accepted;
 }
 
 void StreamDoor::wait(Suspension writer) {

@@ -98,15 +98,15 @@ class StreamHandle : public ActorRef<Protocol<StreamDemand>> {
 /// Thread-safe. Holds at most the reader's window of items, or `early_items_max` before it comes.
 class StreamDoor : public std::enable_shared_from_this<StreamDoor> {
  public:
-  enum class Entry : std::uint8_t { granted, wait, over };
   enum class Caller : std::uint8_t { may_wait, has_waited, cannot_wait };
   static constexpr std::uint64_t early_items_max = 64;
 
   /// Spawns a source, and answers the request in hand with it. For a tell, the door is closed.
   [[nodiscard]] static std::shared_ptr<StreamDoor> open(ActorCell& writer);
 
-  /// Reserves the right to send one item, and sets its number.
-  [[nodiscard]] Entry enter(Caller caller, std::uint64_t& number);
+  /// Reserves the right to send one item, and sets its number. Returns mailbox_full if the writer
+  /// has to wait, and `stopped` after the end.
+  [[nodiscard]] base::Outcome enter(Caller caller, std::uint64_t& number);
   /// Wakes the writer when it may write the next item, when the stream ends, or when another writer
   /// waits.
   void wait(Suspension writer);

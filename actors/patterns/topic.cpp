@@ -31,6 +31,12 @@ constexpr base::Duration before_wait = std::chrono::milliseconds{1'500};
 /// All topics share the relay. A copy that finds no room there costs its topic a timer and a turn.
 constexpr std::uint32_t relay_messages_max = 65'536;
 
+/// For a call in the turn of an A.
+template <class A>
+A& running() {
+  return static_cast<A&>(ActorCell::current()->object());
+}
+
 /// Which limit or codec would keep the message from all subscribers. Empty if there is none.
 std::string limit_for_subscribers(const MessageBlock& message) try {
   if (message.type == nullptr ||
@@ -110,7 +116,7 @@ void TopicActor::forget_first_later() {
   // Without the store this actor pauses, and no relay can reach it. If its time ends meanwhile, the
   // timer comes late, and the relays get their time anew (G16).
   (void)cell().call_later(first_kept, [] {
-    auto& topic = static_cast<TopicActor&>(ActorCell::current()->object());
+    auto& topic = running<TopicActor>();
     if (topic.forget_at_ != base::TimePoint{} && topic.now() > topic.forget_at_ + timer_lateness_max) {
       topic.forget_at_ = topic.now() + first_kept;
       topic.forget_first_later();
@@ -321,18 +327,18 @@ void Topics::subscribe(const std::string& topic, Subscription subscription) {
     base::MutexLock lock{mutex_};
     if (!relay_) {
       const SpawnOptions options{.name = "system/topics", .mailbox_messages_max = relay_messages_max};
-      relay_ = system_.spawn<TopicRelay>(options, find_, place_).value_or({});
+      relay_ = system_.spawn<TopicRelay>(options, find_).value_or({});
     }
     to = relay_;
   }
-  (void)system_.call(to, [place = place_, topic, subscription = std::move(subscription)] {
-    (*place)->subscribe(topic, subscription);
+  (void)system_.call(to, [topic, subscription = std::move(subscription)] {
+    running<TopicRelay>().subscribe(topic, subscription);
   });
 }
 
 void Topics::unsubscribe(const std::string& topic, const Subscription& subscription) {
-  const auto leave = [place = place_, topic, subscription] {
-    (*place)->unsubscribe(topic, subscription);
+  const auto leave = [topic, subscription] {
+    running<TopicRelay>().unsubscribe(topic, subscription);
   };
   if (const AnyRef to = relay(); !to || !system_.call(to, leave)) {
     subscription.ready();

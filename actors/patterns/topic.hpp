@@ -91,8 +91,6 @@ class TopicActor final : public Actor {
   std::function<void()> release_mailbox_;
 };
 
-class TopicRelay;
-
 /// The topics as one node sees them. Thread-safe.
 class Topics {
  public:
@@ -122,7 +120,6 @@ class Topics {
 
   ActorSystem& system_;
   const Find find_;
-  const std::shared_ptr<TopicRelay*> place_ = std::make_shared<TopicRelay*>();
   base::Mutex mutex_;
   AnyRef relay_ TROUPE_GUARDED_BY(mutex_);  ///< made for the first subscriber
 };

@@ -24,9 +24,7 @@ Envelope message_for_subscribers(const TopicMessage& m) {
 
 }  // namespace
 
-TopicRelay::TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place)
-    : find_(std::move(find)) {
-  *place = this;
+TopicRelay::TopicRelay(Topics::Find find) : find_(std::move(find)) {
   system().core().set_relay(self().id());
 }
 

@@ -32,8 +32,7 @@ class TopicRelay final : public Actor {
     std::string topic;
     Envelope message;
   };
-  /// `place` gets this object's address, for calls in this actor's turn.
-  TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place);
+  explicit TopicRelay(Topics::Find find);
 
   void subscribe(const std::string& name, const Subscription& order);
   void unsubscribe(const std::string& name, const Subscription& order);

@@ -131,18 +131,6 @@ void Observer::note_dead_letter(DeadLetter& letter) {
   ++figures_[kind].dead_letters.at(static_cast<std::size_t>(letter.reason));
 }
 
-void Observer::note_delivery(const ActorCell& sender, const std::string& receiver,
-                             const std::string& message, const std::string& text,
-                             const std::string& job) {
-  events_.add({.what = "delivery",
-               .actor = receiver,
-               .kind = kind_name(kind_of_name(receiver)),
-               .message = message,
-               .sender = std::string{sender.label()},
-               .text = text,
-               .job = job});
-}
-
 void Observer::note_failed_ask(base::ActorId asker, const Envelope& failure) {
   const AskError error = detail::error_of(failure);
   const auto reason = static_cast<std::size_t>(error.outcome);

@@ -64,10 +64,6 @@ class Observer {
   void note_replaced_workers(KindId kind, std::string_view cause, std::uint64_t count);
   /// Adds an event about this actor.
   void note(const ActorCell& cell, Incident incident);
-  /// A message of deliver() does not get through.
-  void note_delivery(const ActorCell& sender, const std::string& receiver,
-                     const std::string& message, const std::string& text,
-                     const std::string& job = {});
 
   /// A message from the stash, the store or a mailbox with a policy lies in no mailbox while its
   /// handler runs. `change` is 1 before such a handler, and -1 after it. This takes no lock.
