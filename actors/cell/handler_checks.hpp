@@ -116,9 +116,13 @@ constexpr bool check_public_members() {
   return true;
 }
 
+template <class A, class M>
+concept TakesReplyTo = requires(A& actor, M& message) { actor.on(message, ReplyTo<ReplyOf<M>>{}); };
+
 /// The braces keep a handler that is a template out.
 template <class A, class M>
 concept TakesStoredReplyTo =
+    TakesReplyTo<A, M> &&
     requires(A& actor, M& message, StoredReplyTo<ReplyOf<M>> asker) { actor.on(message, {asker}); };
 
 template <class M, class A>
@@ -126,10 +130,8 @@ constexpr void check_stored_reply_to() {
   if constexpr (holds_stored_reply_to<M>() || holds_stored_reply_to<ReplyOf<M>>()) {
     (void)mistake::MessageHoldsStoredReplyTo<M>{};
   } else if constexpr (!HandledOnce<M>) {
-    if constexpr (requires(A& actor, M& message) { actor.on(message, ReplyTo<ReplyOf<M>>{}); }) {
-      if constexpr (TakesStoredReplyTo<A, M>) {
-        (void)mistake::StoredReplyToNeedsOnce<M, A>{};
-      }
+    if constexpr (TakesStoredReplyTo<A, M>) {
+      (void)mistake::StoredReplyToNeedsOnce<M, A>{};
     }
   }
 }

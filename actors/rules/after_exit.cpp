@@ -2,19 +2,9 @@
 
 #include <algorithm>
 
+#include "base/backoff.hpp"
+
 namespace troupe::actors {
-
-namespace {
-
-base::Duration back_off_after(std::uint32_t failed_starts) {
-  base::Duration pause{0};
-  for (std::uint32_t i = 0; i < failed_starts && pause < AfterExit::pause_max; ++i) {
-    pause = std::clamp(2 * pause, AfterExit::pause_min, AfterExit::pause_max);
-  }
-  return pause;
-}
-
-}  // namespace
 
 AfterExit after_exit(const ActivationEnd& end) {
   using Cause = ActivationEnd::Cause;
@@ -25,7 +15,8 @@ AfterExit after_exit(const ActivationEnd& end) {
   if (end.origin == Origin::spawn) {
     return {.next = AfterExit::Next::name_is_free};
   }
-  AfterExit after{.back_off = back_off_after(end.failed_starts)};
+  const base::Backoff backoff{AfterExit::pause_min, AfterExit::pause_max};
+  AfterExit after{.back_off = backoff.exact_delay(end.failed_starts)};
   after.drops_messages = after.back_off == AfterExit::pause_max;
   if (end.origin == Origin::start) {
     // After stop(name) the origin is `start` only if the name was started once more.

@@ -46,7 +46,7 @@ Lease::Ruling Lease::rule(std::uint8_t life, Runnable& actor, Scheduler& schedul
   return Ruling::pause;
 }
 
-/// An actor that has to pause on asks rule() in vain, and comes here again.
+/// If the lease has run out again meanwhile, rule() pauses these actors anew.
 void Lease::go_on() {
   base::MutexLock lock{mutex_};
   const std::vector<Paused> actors = std::exchange(paused_, {});
