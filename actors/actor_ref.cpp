@@ -25,8 +25,7 @@ constexpr base::Duration coarse_timeout_min = std::chrono::seconds{1};
 /// Apart from pass_on(), which then needs no room for the error.
 [[gnu::noinline]] void fail_unsent(const Envelope& message, base::Outcome outcome,
                                    const char* why) {
-  ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
-      {AskError::Kind::not_run, outcome, why});
+  ReplyRight{*message}.fail({AskError::Kind::not_run, outcome, why});
 }
 
 [[gnu::noinline]] void reject_unsent(MessageSink& sink, const Envelope& message,

@@ -209,7 +209,7 @@ base::Outcome Inbox::prospect(base::ActorId target) {
 
 UrgentRequest::~UrgentRequest() {
   if (message) {
-    ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
+    ReplyRight{*message}.fail(
         {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});
   }
 }

@@ -82,20 +82,6 @@ std::vector<std::uint64_t> readable_types() {
   return types;
 }
 
-bool ReadableType::write_by_name(base::ByteView body, base::Bytes& out, const void* context) const {
-  return decoder_.make != nullptr && decoder_.with_value([&](void* value) {
-    base::WireReader reader{body, context};
-    if (!decoder_.read(reader, value) || !reader.at_end()) {
-      return false;
-    }
-    base::WireWriter writer;
-    writer.by_name = true;
-    decoder_.type->encode(writer, value);
-    base::append(out, writer.take());
-    return true;
-  });
-}
-
 bool ReadableType::reads(base::ByteView body, const void* context) const {
   bool is_read = false;
   bool is_in_doubt = false;
@@ -239,7 +225,18 @@ bool encode_by_name(const MessageBlock& message, base::Bytes& out, const void* c
     // A reply does not tell its type, but equal shapes have equal fields.
     if ((message.type_id == 0 || one->type_.id == message.type_id) &&
         one->type_.shape() == message.shape()) {
-      return one->write_by_name(message.body(), out, context);
+      const detail::Decoder& decoder = one->decoder_;
+      return decoder.make != nullptr && decoder.with_value([&](void* value) {
+        base::WireReader reader{message.body(), context};
+        if (!decoder.read(reader, value) || !reader.at_end()) {
+          return false;
+        }
+        base::WireWriter writer;
+        writer.by_name = true;
+        decoder.type->encode(writer, value);
+        base::append(out, writer.take());
+        return true;
+      });
     }
   }
   return false;

@@ -70,11 +70,6 @@ std::vector<TopicNumber> TopicNumbers::all() const {
   return numbers;
 }
 
-template <class M>
-void TopicActor::send(const AnyRef& relay, M message) {
-  send(relay, Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
-}
-
 /// Encoded, so that a copy that waits is one piece of memory.
 void TopicActor::send_copy(const AnyRef& relay, const TopicMessage& copy) {
   const MessageType& type = message_type<TopicMessage>;
@@ -129,7 +124,7 @@ void TopicActor::forget_first_later() {
 void TopicActor::on_stop(ExitReason) {
   backlog_.hurry();
   for (const AnyRef& relay : relays_) {
-    send(relay, TopicClosed{topic_, series_, numbers_.all()});
+    send(relay, as_message(TopicClosed{topic_, series_, numbers_.all()}));
   }
   tell_next_life();
 }
@@ -145,7 +140,7 @@ void TopicActor::tell_next_life() {
     forget_first();
   }
   history_.add({series_, epoch(), numbers_.all(), std::move(first_)});
-  send(find<TopicActor>(name()), TopicBefore{series_, history_.lives()});
+  send(find<TopicActor>(name()), as_message(TopicBefore{series_, history_.lives()}));
 }
 
 /// A relay sees by the numbers what was not kept, and tells its subscribers (G16).
@@ -186,7 +181,7 @@ void TopicActor::learn_of(const TopicLife& life) {
   for (const TopicRelayHere& follower : followers_) {
     // Its messages would now come out of order, so they count as missed (G16).
     if (place != lives.end() && place_of(follower.closed) < place) {
-      send(follower.relay, TopicClosed{topic_, life.series, life.numbers, true});
+      send(follower.relay, as_message(TopicClosed{topic_, life.series, life.numbers, true}));
     }
   }
 }
@@ -220,9 +215,9 @@ void TopicActor::on(const TopicRelayHere& m) {
   if (follows) {
     lives.clear();
   }
-  send(m.relay, TopicJoined{topic_, self(), series_,
-                            gets_first ? std::vector<TopicNumber>{} : numbers_.all(), follows,
-                            std::move(lives)});
+  send(m.relay, as_message(TopicJoined{topic_, self(), series_,
+                                       gets_first ? std::vector<TopicNumber>{} : numbers_.all(),
+                                       follows, std::move(lives)}));
   if (!is_new) {
     return;
   }
@@ -230,7 +225,7 @@ void TopicActor::on(const TopicRelayHere& m) {
   watch(m.relay);
   if (gets_first) {
     for (const TopicMessage& message : first_) {
-      send(m.relay, message);
+      send(m.relay, as_message(message));
     }
   }
 }

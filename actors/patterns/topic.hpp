@@ -58,8 +58,6 @@ class TopicActor final : public Actor {
   void on_unhandled(Envelope&& message);
 
  private:
-  template <class M>
-  void send(const AnyRef& relay, M message);
   void send(const AnyRef& relay, Envelope envelope);
   void send_copy(const AnyRef& relay, const TopicMessage& copy);
   void tell_next_life();

@@ -77,15 +77,6 @@ void WorkerPool::wake(Worker* worker) {
   }
 }
 
-// Most turns end long before a patrol could find them. Returns false if patrols must begin now.
-bool WorkerPool::defer_patrols() {
-  const bool is_deferred = driver_->set_alarm();
-  if (is_deferred) {
-    patrols_.store(Patrols::after_alarm, std::memory_order_relaxed);
-  }
-  return is_deferred;
-}
-
 void WorkerPool::on_alarm() {
   {
     const base::MutexLock lock(mutex_);

@@ -375,7 +375,12 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
     // With a driver, this worker leaves things to do after its turn. If that is long, a patrol does
     // them.
     if (runnable != nullptr && patrols_.load(std::memory_order_relaxed) == Patrols::off) {
-      resumes_patrols = driver_ != nullptr ? !defer_patrols() : me.queue.size() != 0;
+      // Most turns end long before a patrol could find them.
+      if (driver_ != nullptr && driver_->set_alarm()) {
+        patrols_.store(Patrols::after_alarm, std::memory_order_relaxed);
+      } else {
+        resumes_patrols = driver_ != nullptr || me.queue.size() != 0;
+      }
     }
   }
   wake(to_wake);

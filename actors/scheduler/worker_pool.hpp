@@ -117,7 +117,6 @@ class WorkerPool final : public Scheduler {
   // driving.cpp
   Runnable* drive(Worker& me) TROUPE_REQUIRES(mutex_);
   void wake(Worker* worker);  ///< does nothing for null
-  [[nodiscard]] bool defer_patrols() TROUPE_REQUIRES(mutex_);
   void on_alarm();
   [[nodiscard]] bool must_send(const Worker& me) const;
   void poll_driver(Worker& me);

@@ -10,11 +10,6 @@ Activations::Key Activations::key_of(const base::NodeId& node, base::ActorId act
   return {actor.value, node.incarnation, std::hash<std::string>{}(node.name)};
 }
 
-ActivationSink* Activations::hold(const Key& key) {
-  const auto found = sinks_.find(key);
-  return found != sinks_.end() && found->second->try_hold() ? found->second : nullptr;
-}
-
 AnyRef Activations::ref(MessageSink& actual, ActorAddress address, RefResolver& resolver) {
   const Key key = key_of(address.node, address.actor);
   // Before the lock, because a name may drop messages, and so references, under its own.
@@ -24,8 +19,9 @@ AnyRef Activations::ref(MessageSink& actual, ActorAddress address, RefResolver& 
   ActivationSink* sink = nullptr;
   {
     const base::MutexLock lock{mutex_};
-    sink = hold(key);
-    if (sink == nullptr) {
+    if (const auto found = sinks_.find(key); found != sinks_.end() && found->second->try_hold()) {
+      sink = found->second;
+    } else {
       sink = new ActivationSink{shared_from_this(), actual, std::move(address), by_name};
       sink->is_stopped_ = stops_.contains(key);
       sinks_[key] = sink;

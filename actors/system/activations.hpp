@@ -35,7 +35,6 @@ class Activations : public std::enable_shared_from_this<Activations> {
   using Key = std::array<std::uint64_t, 3>;
 
   [[nodiscard]] static Key key_of(const base::NodeId& node, base::ActorId actor);
-  [[nodiscard]] ActivationSink* hold(const Key& key) TROUPE_REQUIRES(mutex_);
   void forget(const ActivationSink& sink);
 
   base::Mutex mutex_;

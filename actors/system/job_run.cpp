@@ -70,7 +70,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       : cell_(worker),
         offer_(std::move(offer)),
         trace_(message.trace() != nullptr ? message.trace()->context : base::TraceContext{}),
-        worker_slot_(message.reply(), message.by_name, message.deadline) {}
+        worker_slot_(message) {}
   ActorRun(const ActorRun&) = delete;
   ActorRun& operator=(const ActorRun&) = delete;
   ~ActorRun() { end({RunReport::State::not_begun, "its worker ended before it began"}); }
@@ -320,9 +320,8 @@ Runner runner_at(ActorCell& cell, const ActorType& worker) {
 
 bool ask_for_job(const StoredDelivery& delivery, MessageBlock& message) {
   if (delivery.is_idempotent) {
-    ReplyRight{message.reply(), message.by_name, message.deadline}.fail(
-        {AskError::Kind::not_run, base::Outcome::refused, "the receiver has no state",
-         takes_jobs_code});
+    ReplyRight{message}.fail({AskError::Kind::not_run, base::Outcome::refused,
+                              "the receiver has no state", takes_jobs_code});
   }
   return delivery.is_idempotent;
 }
@@ -362,7 +361,7 @@ void run_offered_job(ActorCell& cell, Envelope offer) {
 }
 
 void take_run_step(ActorCell& cell, Envelope message) {
-  ReplyRight asker{message->reply(), message->by_name, message->deadline};
+  ReplyRight asker{*message};
   // Each job takes three steps, so those of this node are not copied.
   std::optional<base::Result<RunStep>> decoded;
   if (message->type != &message_type<RunStep> &&

@@ -21,8 +21,7 @@ void answer_name_watch(Envelope watch, const AnyRef& holder) {
   }
   // The thread may run a stored actor, whose replies wait for its state.
   ActorCell::call_outside([&] {
-    ReplyRight{watch->reply(), watch->by_name, watch->deadline}.send(
-        Envelope::of(BlockKind::reply, message_type<AnyRef>, holder));
+    ReplyRight{*watch}.send(Envelope::of(BlockKind::reply, message_type<AnyRef>, holder));
   });
 }
 

@@ -106,7 +106,7 @@ void SystemCore::dead_letter(std::string_view receiver, Envelope message, AskErr
     return;
   }
   note_dead(*message, error.outcome, receiver, error.reason, is_told);
-  ReplyRight{message->reply(), message->by_name, message->deadline}.fail(std::move(error));
+  ReplyRight{*message}.fail(std::move(error));
 }
 
 namespace {
