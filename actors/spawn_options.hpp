@@ -9,7 +9,6 @@
 #include "actors/mailbox/mailbox_policy.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/rules/exit_reason.hpp"
-#include "actors/rules/routing.hpp"
 #include "actors/rules/supervision.hpp"
 #include "base/clock.hpp"
 #include "base/state_store.hpp"
@@ -26,6 +25,19 @@ using ExitHook = std::function<void(ExitReason reason, std::function<void()> pro
 /// its mailbox, the oldest first. Without this hook these messages become dead letters. Not called
 /// if ActorSystem::hand_over() has named a successor, which then gets the messages.
 using LeftHook = std::function<void(Envelope&& message)>;
+
+/// Which worker of a pool gets a message, among those that have room.
+enum class Routing : std::uint8_t {
+  on_demand,     ///< one that has nothing to do; all else waits in the pool
+  round_robin,   ///< each in turn
+  random,        ///< any
+  least_loaded,  ///< the one that has the fewest messages
+  /// The worker that already has a message with the same key, in order. Else the least loaded. A
+  /// message type names its key: `static constexpr auto key = &Convert::file`.
+  by_key,
+  /// All of them. The asker gets the first answer.
+  broadcast,
+};
 
 /// How to start an actor. Each field has an initialiser, so that `-Wextra` accepts options that
 /// name only some fields.
