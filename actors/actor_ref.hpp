@@ -241,8 +241,8 @@ struct std::hash<troupe::actors::AnyRef> {
 template <class T>
 struct std::hash<troupe::actors::ActorRef<T>> : std::hash<troupe::actors::AnyRef> {};
 
-/// It takes a lock, because a reference to a name is
-/// counted. Every memory order acts as the strongest.
+/// It takes a lock, because a reference to a name is counted. Every memory order acts as the
+/// strongest.
 template <std::derived_from<troupe::actors::AnyRef> Ref>
 struct std::atomic<Ref> {
   static constexpr bool is_always_lock_free = false;

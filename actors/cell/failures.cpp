@@ -1,8 +1,3 @@
-#include <cxxabi.h>
-
-#include <cstdlib>
-#include <memory>
-
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/mailbox/topic_gaps.hpp"
@@ -11,6 +6,7 @@
 #include "actors/system/system_core.hpp"
 #include "actors/system/system_events.hpp"
 #include "base/log.hpp"
+#include "base/wire/field_types.hpp"
 
 // What happens when an actor fails: a restart, its end, or a decision of its parent.
 
@@ -28,8 +24,6 @@ std::string origin_of_crash(ActorCell& cell) {
   if (thrown == nullptr) {
     return {};
   }
-  const std::unique_ptr<char, void (*)(void*)> demangled{
-      abi::__cxa_demangle(thrown->name(), nullptr, nullptr, nullptr), &std::free};
   const std::string place =
       crash.message_type != 0          ? "its handler of " + message_name(crash.message_type)
       : has_save_thrown                ? "saving its state"
@@ -37,7 +31,7 @@ std::string origin_of_crash(ActorCell& cell) {
                                        : "a callback, a notice or on_unhandled()";
   const bool is_first = crash.message_type != 0 && cell.parts().failed_starts == 0 &&
                         cell.system().observer().is_new_mistake(cell.type().name, "exception");
-  return fmt::format(" ({} threw {}{})", place, demangled ? demangled.get() : thrown->name(),
+  return fmt::format(" ({} threw {}{})", place, base::detail::qualified_name(*thrown),
                      is_first ? "; gdb's `catch throw` finds the line. To reject a message without "
                                 "a restart, throw troupe::Refusal"
                               : "");

@@ -170,14 +170,15 @@ class [[nodiscard]] Task {
   Task() = default;
   explicit Task(std::coroutine_handle<promise_type> handle) : handle_(handle) {}
   Task(Task&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}
-  Task& operator=(Task&& other) noexcept {
-    if (this != &other) {
-      destroy();
-      handle_ = std::exchange(other.handle_, nullptr);
-    }
+  Task& operator=(Task other) noexcept {
+    std::swap(handle_, other.handle_);
     return *this;
   }
-  ~Task() { destroy(); }
+  ~Task() {
+    if (handle_) {
+      std::exchange(handle_, nullptr).destroy();
+    }
+  }
 
   /// Runs the task until it first suspends. For code that starts a coroutine without awaiting it.
   /// Throws std::logic_error if it is empty or has ended.
@@ -206,12 +207,6 @@ class [[nodiscard]] Task {
   }
 
  private:
-  void destroy() {
-    if (handle_) {
-      std::exchange(handle_, nullptr).destroy();
-    }
-  }
-
   std::coroutine_handle<promise_type> handle_;
 };
 

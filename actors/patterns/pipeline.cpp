@@ -52,10 +52,17 @@ class StageWorker final : public Actor {
 
   Task<> on(BeginStage) {
     Stage& stage = *presence_->stage;
+    PipelineState& state = *stage.report->state;
     try {
       co_await stage.work(stage);
+    } catch (const LostValue& loss) {
+      state.fail(stage.who + ": " + loss.what());
+    } catch (const std::exception& exception) {
+      Simulation::note_exception({}, exception.what());  // nobody may await the run's end
+      state.fail(stage.who + ": " + exception.what());
     } catch (...) {
-      stage.report->state->fail_by_exception(stage.who);
+      Simulation::note_exception({}, text_of_exception());
+      state.fail(stage.who + ": it threw something");
     }
     presence_->end();
     stop();
@@ -79,20 +86,6 @@ void PipelineState::fail(std::string error) {
   }
   for (const auto& close : closers) {
     close();
-  }
-}
-
-void PipelineState::fail_by_exception(const std::string& who) {
-  try {
-    throw;
-  } catch (const LostValue& loss) {
-    fail(who + ": " + loss.what());
-  } catch (const std::exception& exception) {
-    Simulation::note_exception({}, exception.what());  // nobody may await the run's end
-    fail(who + ": " + exception.what());
-  } catch (...) {
-    Simulation::note_exception({}, text_of_exception());
-    fail(who + ": it threw something");
   }
 }
 

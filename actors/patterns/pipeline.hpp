@@ -49,8 +49,6 @@ class PipelineState {
  public:
   /// Closes all channels, which ends all stages. Only the first error is kept.
   void fail(std::string error);
-  /// The same with the exception that is being handled. `who` is the stage that threw it.
-  void fail_by_exception(const std::string& who);
   /// Calls it at once if the pipeline has failed.
   void on_failure(std::function<void()> close);
   [[nodiscard]] bool is_failed() const { return is_failed_.load(std::memory_order_acquire); }

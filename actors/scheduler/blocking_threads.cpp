@@ -16,63 +16,22 @@
 
 namespace troupe::actors {
 
-class BlockingThreads::Shared : public std::enable_shared_from_this<Shared> {
- public:
-  explicit Shared(base::Duration idle_time) : idle_max_(idle_time) {}
+struct BlockingThreads::Shared : std::enable_shared_from_this<Shared> {
+  explicit Shared(base::Duration idle_time) : idle_max(idle_time) {}
 
-  bool start(Work& work) {
-    const base::MutexLock lock{mutex_};
-    if (is_closed_) {
-      return false;
-    }
-    const auto idle = std::ranges::count(threads_, false, &Thread::is_calling);
-    if (std::cmp_less_equal(idle, waiting_.size()) && !add_thread()) {
-      return false;
-    }
-    waiting_.push_back(std::move(work));
-    changed_.notify_one();
-    return true;
-  }
-
-  void close() {
-    std::list<Thread> threads;
-    std::deque<Work> dropped;
-    {
-      const base::MutexLock lock{mutex_};
-      is_closed_ = true;
-      threads.swap(threads_);
-      dropped.swap(waiting_);
-      changed_.notify_all();
-    }
-    // No thread uses its entry any more. The join also waits for a Work::done that runs.
-    for (Thread& each : threads) {
-      if (each.is_calling) {
-        each.thread.detach();
-      } else {
-        each.thread.join();
-      }
-    }
-  }
-
-  std::size_t thread_count() const {
-    const base::MutexLock lock{mutex_};
-    return threads_.size();
-  }
-
- private:
   struct Thread {
     std::thread thread;
     bool is_calling = false;
   };
   using Entry = std::list<Thread>::iterator;
 
-  bool add_thread() TROUPE_REQUIRES(mutex_) {
-    const auto entry = threads_.emplace(threads_.end());
+  bool add_thread() TROUPE_REQUIRES(mutex) {
+    const auto entry = threads.emplace(threads.end());
     try {
       entry->thread = std::thread{[self = shared_from_this(), entry] { self->run(entry); }};
       return true;
     } catch (const std::system_error&) {
-      threads_.erase(entry);
+      threads.erase(entry);
       return false;
     }
   }
@@ -90,60 +49,87 @@ class BlockingThreads::Shared : public std::enable_shared_from_this<Shared> {
 
   /// Empty if the thread is to end.
   std::optional<Work> take(const Entry& self) {
-    const base::MutexLock lock{mutex_};
+    const base::MutexLock lock{mutex};
     bool is_in_time = true;
-    while (waiting_.empty() && !is_closed_ && is_in_time) {
-      is_in_time = changed_.wait_for(mutex_, idle_max_) == std::cv_status::no_timeout;
+    while (waiting.empty() && !is_closed && is_in_time) {
+      is_in_time = changed.wait_for(mutex, idle_max) == std::cv_status::no_timeout;
     }
-    if (is_closed_) {
+    if (is_closed) {
       return std::nullopt;
     }
-    if (waiting_.empty()) {
+    if (waiting.empty()) {
       self->thread.detach();  // nobody else is awake to join it
-      threads_.erase(self);
+      threads.erase(self);
       return std::nullopt;
     }
     self->is_calling = true;
-    Work work = std::move(waiting_.front());
-    waiting_.pop_front();
+    Work work = std::move(waiting.front());
+    waiting.pop_front();
     return work;
   }
 
   /// Returns false if close() has left the thread behind: its owner may be gone.
   bool end_call(const Entry& self) {
-    const base::MutexLock lock{mutex_};
-    if (!is_closed_) {
+    const base::MutexLock lock{mutex};
+    if (!is_closed) {
       self->is_calling = false;
     }
-    return !is_closed_;
+    return !is_closed;
   }
 
-  const base::Duration idle_max_;
-  mutable base::Mutex mutex_;
-  std::condition_variable_any changed_;
-  std::list<Thread> threads_ TROUPE_GUARDED_BY(mutex_);
+  const base::Duration idle_max;
+  mutable base::Mutex mutex;
+  std::condition_variable_any changed;
+  std::list<Thread> threads TROUPE_GUARDED_BY(mutex);
   /// There is a thread for each of them that is in no call.
-  std::deque<Work> waiting_ TROUPE_GUARDED_BY(mutex_);
-  bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
+  std::deque<Work> waiting TROUPE_GUARDED_BY(mutex);
+  bool is_closed TROUPE_GUARDED_BY(mutex) = false;
 };
 
 BlockingThreads::BlockingThreads(base::Duration idle_time)
     : shared_(std::make_shared<Shared>(idle_time)) {}
 
 BlockingThreads::~BlockingThreads() {
-  shared_->close();
+  close();
 }
 
 bool BlockingThreads::start(Work work) {
-  return shared_->start(work);
+  const base::MutexLock lock{shared_->mutex};
+  if (shared_->is_closed) {
+    return false;
+  }
+  const auto idle = std::ranges::count(shared_->threads, false, &Shared::Thread::is_calling);
+  if (std::cmp_less_equal(idle, shared_->waiting.size()) && !shared_->add_thread()) {
+    return false;
+  }
+  shared_->waiting.push_back(std::move(work));
+  shared_->changed.notify_one();
+  return true;
 }
 
 void BlockingThreads::close() {
-  shared_->close();
+  std::list<Shared::Thread> threads;
+  std::deque<Work> dropped;
+  {
+    const base::MutexLock lock{shared_->mutex};
+    shared_->is_closed = true;
+    threads.swap(shared_->threads);
+    dropped.swap(shared_->waiting);
+    shared_->changed.notify_all();
+  }
+  // No thread uses its entry any more. The join also waits for a Work::done that runs.
+  for (Shared::Thread& each : threads) {
+    if (each.is_calling) {
+      each.thread.detach();
+    } else {
+      each.thread.join();
+    }
+  }
 }
 
 std::size_t BlockingThreads::thread_count() const {
-  return shared_->thread_count();
+  const base::MutexLock lock{shared_->mutex};
+  return shared_->threads.size();
 }
 
 }  // namespace troupe::actors

@@ -27,7 +27,7 @@ class BlockingThreads final : public BlockingRunner {
   [[nodiscard]] std::size_t thread_count() const;
 
  private:
-  class Shared;
+  struct Shared;
   /// Shared with the threads.
   std::shared_ptr<Shared> shared_;
 };
