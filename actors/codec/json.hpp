@@ -60,7 +60,7 @@ class JsonCodec {
       case Kind::floating: return read<double>(in, json);
       case Kind::text: return read<std::string>(in, json);
       case Kind::binary: return read_binary(in, json);
-      case Kind::array: return read_array(in, json);
+      case Kind::array: return read<std::vector<Json>>(in, json);
       case Kind::map: return read_object(in, json);
       case Kind::extension:
       case Kind::end: break;
@@ -136,21 +136,6 @@ class JsonCodec {
     }
     json = Json::binary({});
     json.get_binary().assign(as_text(bytes).begin(), as_text(bytes).end());
-    return true;
-  }
-
-  static bool read_array(WireReader& in, Json& json) {
-    std::uint32_t count = 0;
-    if (!in.enter_array(count)) {
-      return false;
-    }
-    json = Json::array();
-    for (std::uint32_t i = 0; i < count; ++i) {
-      if (!decode(in, json.emplace_back())) {
-        return in.fail_inside(std::to_string(i));
-      }
-    }
-    in.leave();
     return true;
   }
 
