@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "actors/request/work_caller.hpp"
+#include "actors/request/call_chain.hpp"
 #include "actors/state/delivery.hpp"
 #include "actors/state/job_messages.hpp"
 

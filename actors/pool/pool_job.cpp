@@ -6,7 +6,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/patterns/stream_source.hpp"
 #include "actors/pool/pool_actor.hpp"
-#include "actors/request/work_caller.hpp"
+#include "actors/request/call_chain.hpp"
 #include "actors/system/job_run.hpp"
 
 namespace troupe::actors::detail {

@@ -18,6 +18,10 @@ struct Caller {
   base::TimePoint deadline = base::time_never;  ///< of the ask that the actor was handling
 };
 
+/// The caller of the requests that carry out a job or a delivery. Nobody has asked, so their
+/// failures are no failed asks. No request has this number, so a chain of asks ends here.
+inline constexpr Caller work_caller{.actor = {}, .request = {~std::uint64_t{0}}};
+
 /// Links a request to the one before it in a chain of asks. The number of a request leads to its
 /// link. So the chain travels with the request, even if it is forwarded, and makes no message
 /// larger.

@@ -6,7 +6,6 @@
 
 #include "actors/request/coded_reason.hpp"
 #include "actors/request/reply_slot.hpp"
-#include "actors/request/work_caller.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 
 namespace troupe::actors {

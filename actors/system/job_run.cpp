@@ -16,8 +16,8 @@
 #include "actors/jobs/run_tracker.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/names.hpp"
+#include "actors/request/call_chain.hpp"
 #include "actors/request/coded_reason.hpp"
-#include "actors/request/work_caller.hpp"
 #include "actors/system/runtime_requests.hpp"
 
 namespace troupe::actors {
