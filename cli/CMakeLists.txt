@@ -34,7 +34,7 @@ troupe_module(cli INTERNAL
     commands/work_list.cpp commands/work_request.cpp commands/work_show.cpp commands/work_logs.cpp
     commands/pool_failures.cpp
     commands/job_input.cpp commands/results_command.cpp commands/schedule_command.cpp
-    commands/schedule_text.cpp commands/start_text.cpp commands/batch_wait_notes.cpp
+    commands/schedule_text.cpp commands/start_text.cpp
     witness/run_command.cpp witness/witness.cpp
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp

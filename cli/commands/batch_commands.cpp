@@ -8,7 +8,6 @@
 #include <tuple>
 
 #include "base/text/characters.hpp"
-#include "cli/commands/batch_wait_notes.hpp"
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_advice.hpp"
@@ -20,20 +19,6 @@
 namespace troupe::cli {
 
 namespace {
-
-constexpr std::size_t failed_jobs_named = 5;
-
-std::string how_to_follow(const std::string& id, std::uint64_t from) {
-  return fmt::format("the batch goes on; for its other results: troupe work wait {}{}",
-                     from == 0 ? "" : fmt::format("--from {} ", from), shell_operand(id));
-}
-
-Checked<control::BatchStatus> ask_batch_status(BatchAsker& batch) {
-  if (auto problem = BatchAsker::problem_of_id(batch.id())) {
-    return std::move(*problem);
-  }
-  return batch.ask(control::ShowBatch{});
-}
 
 /// The message of a failed job often shows the cause, so the report has one.
 void show_batch(const control::BatchStatus& status, const Context& context) {
@@ -121,48 +106,6 @@ bool fits_work_filter(const control::BatchStatus& batch, const control::WorkFilt
 
 }  // namespace
 
-std::string batch_job_id(const std::string& batch, std::uint64_t index) {
-  return fmt::format("{}/{}", batch, index);
-}
-
-void append_result_line(std::string& out, const std::string& batch,
-                        const control::BatchResult& result) {
-  fmt::format_to(std::back_inserter(out), R"({{"index":{},"position":{},"id":{},)", result.index,
-                 result.position, to_json(batch_job_id(batch, result.index)));
-  if (!result.reason.empty()) {
-    out += R"("reason":)" + to_json(result.reason) + R"(,"why":)" + to_json(result.why);
-    if (result.reason == "refused") {
-      out += fmt::format(R"(,"code":"{}")", base::to_string(result.code));
-    }
-  } else {
-    if (!result.why.empty()) {
-      out += R"("warning":)" + to_json(result.why) + ',';
-    }
-    // As a text in base64, bytes would look like a command's other outputs.
-    const bool has_bytes = base::WireReader{result.reply}.peek() == base::WireReader::Kind::binary;
-    out += has_bytes ? R"("reply_base64":)" : R"("reply":)";
-    if (result.reply.empty()) {
-      out += "null";
-    } else if (!append_json(out, result.reply).ok()) {
-      out += R"(null,"messagepack":")" + to_base64(result.reply) + '"';
-    }
-  }
-  out += "}\n";
-}
-
-void note_failed_jobs(const control::BatchStatus& status, const std::vector<std::string>& ids,
-                      Output& output) {
-  if (!status.failure.empty()) {
-    output.note("the last failure: " + status.failure);
-  }
-  if (!ids.empty()) {
-    output.note(fmt::format("failed: {}{}", fmt::join(ids, ", "),
-                            status.failed > ids.size() ? ", and others" : ""));
-    output.note("to see the attempts of one: troupe work show " + shell_operand(ids.front()));
-  }
-  output.note("to run these again: troupe work retry --batch=" + shell_word(status.id));
-}
-
 void note_missing_jobs(const control::BatchStatus& status, Output& output) {
   if (status.is_cut_short) {
     output.alert(
@@ -170,113 +113,6 @@ void note_missing_jobs(const control::BatchStatus& status, Output& output) {
                     "behind it begins: {}repeat its submit with --id={}",
                     status.is_cancelled ? "retry it, and " : "", shell_word(status.id)));
   }
-}
-
-void keep_failed_job(const std::string& batch, const control::BatchResult& result,
-                     std::vector<std::string>& ids) {
-  if (!result.reason.empty() && result.reason != "cancelled" && ids.size() < failed_jobs_named) {
-    ids.push_back(batch_job_id(batch, result.index));
-  }
-}
-
-Checked<control::BatchStatus> batch_to_read(BatchAsker& batch, const Context& context) {
-  // A key with patterns must name the pool and the message to read results.
-  auto status = ask_batch_status(batch);
-  if (!status.ok()) {
-    return with_advice_for_batch(status.error(), batch.id(), context);
-  }
-  if (status->is_paused && !status->is_over()) {
-    context.output.note("the batch is paused until: troupe work resume --batch=" +
-                        shell_word(batch.id()));
-  }
-  if (!status->is_closed) {
-    context.output.note(
-        "the batch is open: it ends only when its last job has been submitted, or "
-        "when it is cancelled");
-  }
-  return status;
-}
-
-Checked<control::BatchResults> checked_page(Checked<control::BatchResults> page,
-                                            const control::BatchStatus& status,
-                                            const std::string& todo) {
-  if (!page.ok()) {
-    return is_passing(page.error()) ? with_advice(page.error(), page.error().code, todo) : page;
-  }
-  if (page->status.created != status.created) {
-    return Problem{
-        ExitCode::unknown, "the batch " + status.id + " has expired, and another one has its id",
-        "its other results are gone", "give a batch a longer --retention, or an id of its own"};
-  }
-  return page;
-}
-
-Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,
-                  const PartingNote& parting, Context& context) {
-  Output& output = context.output;
-  BatchWaitNotes notes{context};
-  control::ReadBatch request{.to = status.to,
-                             .message = status.message,
-                             .from = from,
-                             .waits = true,
-                             .job = context.settings.job_id};
-  control::BatchResults page{.next = from};
-  std::vector<std::string> failed_ids;
-  for (;;) {
-    parting.renew([&] {
-      if (!page.results.empty() && output.options().is_terminal) {
-        notes.clear();
-      }
-      std::string lines;
-      for (const control::BatchResult& result : page.results) {
-        append_result_line(lines, batch.id(), result);
-        keep_failed_job(batch.id(), result, failed_ids);
-      }
-      output.text(lines);
-      output.flush();
-      return "\n" + how_to_follow(batch.id(), page.next) + "\n";
-    });
-    if (page.is_over || !output.is_open()) {
-      break;
-    }
-    if (page.results.empty()) {
-      notes.show(status);
-    } else {
-      notes.show_progress(status);
-    }
-    request.from = page.next;
-    auto read = checked_page(batch.ask(request), status, how_to_follow(batch.id(), request.from));
-    if (!read.ok()) {
-      notes.clear();
-      return read.error();
-    }
-    page = std::move(*read);
-    status = page.status;
-  }
-  notes.clear();
-  if (!output.is_open()) {
-    output.note(how_to_follow(batch.id(), request.from));
-    return ExitCode::partly_done;
-  }
-  output.note(fmt::format("batch {}: {} of {} replied, {} {}", batch.id(), status.replied,
-                          jobs_text(status.size), status.failed,
-                          status.is_cancelled ? "failed or were cancelled" : "failed"));
-  note_missing_jobs(status, output);
-  if (status.failed == 0) {
-    return status.is_cut_short ? ExitCode::partly_done : ExitCode::done;
-  }
-  note_failed_jobs(status, failed_ids, output);
-  return ExitCode::partly_done;
-}
-
-Done run_command(const FollowBatchCommand& command, Context& context) {
-  BatchAsker batch{command.id, context};
-  auto status = batch_to_read(batch, context);
-  if (!status.ok()) {
-    return status.error();
-  }
-  const PartingNote parting;
-  return follow_batch(batch, std::move(*status), command.from, parting, context);
 }
 
 Done steer_batch(const WorkCommand& command, Context& context) {
@@ -362,6 +198,13 @@ ListedBatches list_batches(const control::WorkFilter& filter, const Asking& aski
     return std::tuple{a.is_over(), b.created} < std::tuple{b.is_over(), a.created};
   });
   return listed;
+}
+
+Checked<control::BatchStatus> ask_batch_status(BatchAsker& batch) {
+  if (auto problem = BatchAsker::problem_of_id(batch.id())) {
+    return std::move(*problem);
+  }
+  return batch.ask(control::ShowBatch{});
 }
 
 }  // namespace troupe::cli

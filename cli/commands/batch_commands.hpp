@@ -13,26 +13,10 @@
 
 namespace troupe::cli {
 
-/// "BATCH/INDEX"
-[[nodiscard]] std::string batch_job_id(const std::string& batch, std::uint64_t index);
-/// One line of JSON.
-void append_result_line(std::string& out, const std::string& batch,
-                        const control::BatchResult& result);
-/// Adds the result's job to `ids`, if it is one of the first few that have failed.
-void keep_failed_job(const std::string& batch, const control::BatchResult& result,
-                     std::vector<std::string>& ids);
-/// Says how to look at these jobs, and how to run them again.
-void note_failed_jobs(const control::BatchStatus& status, const std::vector<std::string>& ids,
-                      Output& output);
+/// Also refuses an id that no batch can have.
+[[nodiscard]] Checked<control::BatchStatus> ask_batch_status(BatchAsker& batch);
 /// For a batch that was cut short.
 void note_missing_jobs(const control::BatchStatus& status, Output& output);
-/// The status of a batch whose results a command will wait for. Notes what may keep it from ending.
-[[nodiscard]] Checked<control::BatchStatus> batch_to_read(BatchAsker& batch,
-                                                          const Context& context);
-/// Refuses a page of another batch than that of `status`. `todo` is for a cluster that is lost.
-[[nodiscard]] Checked<control::BatchResults> checked_page(Checked<control::BatchResults> page,
-                                                          const control::BatchStatus& status,
-                                                          const std::string& todo);
 
 /// Prints the results from this position on, until every job has ended.
 [[nodiscard]] Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,
