@@ -8,7 +8,6 @@ troupe_module(cli INTERNAL
     cluster/client_channel.hpp cluster/cluster.hpp
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
-    keys/cluster_rotation.hpp
     payload/duration.hpp payload/json.hpp payload/line_reader.hpp payload/input_options.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
@@ -18,11 +17,11 @@ troupe_module(cli INTERNAL
     commands/list_command.cpp
     commands/message_command.cpp commands/pending_text.cpp commands/state_command.cpp commands/wait_command.cpp
     dev/children.cpp dev/dev_command.cpp dev/dev_plan.cpp dev/free_ports.cpp
-    keys/keys_command.cpp keys/cluster_rotation.cpp
+    keys/keys_command.cpp
     payload/duration.cpp
     payload/payload_source.cpp payload/yaml.cpp
     commands/state_list_command.cpp payload/exact_json.cpp
-    store/export_file.cpp store/export_reader.cpp store/export_writer.cpp
+    store/export_reader.cpp store/export_writer.cpp
     store/progress_bar.cpp store/store_command.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
@@ -39,7 +38,7 @@ troupe_module(cli INTERNAL
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
     payload/column_sums.cpp payload/text_decoder.cpp
-    payload/table_header.cpp store/node_settings.cpp
+    payload/table_header.cpp
     argument_values.cpp secrets.cpp commands/ledger_command.cpp commands/line_tally.cpp
   TESTS
     arguments.test.cpp completion.test.cpp help.test.cpp output.test.cpp problem.test.cpp

@@ -1,15 +1,21 @@
 #include <fmt/format.h>
+#include <toml++/toml.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <stdexcept>
+#include <string>
 #include <utility>
 
+#include "base/errors.hpp"
 #include "base/version.hpp"
+#include "cli/problem.hpp"
 #include "cli/run.hpp"
-#include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
-#include "cli/store/node_settings.hpp"
 #include "store/copy/store_copy.hpp"
 #include "store/local_folder.hpp"
 #include "transport/address.hpp"
@@ -17,6 +23,121 @@
 namespace troupe::cli {
 
 namespace {
+
+/// The settings of a node that say where its store is. Each is empty if it is not set.
+struct NodeSettings {
+  std::string cluster;
+  std::string store;
+  std::string data;
+};
+
+constexpr std::size_t settings_bytes_max = 1U << 20U;
+/// toml++ follows the parts of a dotted key by recursion, without a bound.
+constexpr std::ptrdiff_t settings_dots_max = 10'000;
+
+Problem unusable_settings(const std::string& path, std::string why) {
+  return {ExitCode::configuration, "the file '" + path + "' of TROUPE_CONFIG cannot be used",
+          std::move(why), "correct the file or the variable, or give --store and --cluster"};
+}
+
+Checked<NodeSettings> settings_in_table(const toml::table& table, const std::string& path) {
+  NodeSettings settings;
+  for (const auto& [key, value] :
+       {std::pair{"cluster", &settings.cluster}, std::pair{"store", &settings.store},
+        std::pair{"data", &settings.data}}) {
+    const auto in_section = table["node"][key];
+    if (in_section && table.contains(key)) {
+      return unusable_settings(path, fmt::format("it sets {} twice", key));
+    }
+    const auto found = in_section ? in_section : table[key];
+    if (found && !found.is_string()) {
+      return unusable_settings(path, fmt::format("{} must be a string", key));
+    }
+    if (found && found.as_string()->get().empty()) {
+      return unusable_settings(path, fmt::format("{} is empty", key));
+    }
+    *value = found.value_or(std::string{});
+  }
+  return settings;
+}
+
+/// Reads them from the file of TROUPE_CONFIG. It does not check the other keys, which may be those
+/// of another release.
+Checked<NodeSettings> read_node_settings(const std::string& path) {
+  std::ifstream file{path, std::ios::binary};
+  std::string text(settings_bytes_max + 1, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  if (file.fail() && !file.eof()) {
+    return unusable_settings(path, "there is no such file, or this user may not read it");
+  }
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  if (text.size() > settings_bytes_max || std::ranges::count(text, '.') > settings_dots_max) {
+    return unusable_settings(path, fmt::format("it has more than {} bytes or {} dots",
+                                               settings_bytes_max, settings_dots_max));
+  }
+  try {
+    return settings_in_table(toml::parse(text, path), path);
+  } catch (const toml::parse_error& error) {
+    return unusable_settings(path, fmt::format("line {} is not TOML: {}", error.source().begin.line,
+                                               error.description()));
+  }
+}
+
+/// A private file that gets its name when it is whole and on the disk. So a failed export leaves
+/// the backup before it as it is. A pipe or a device is written directly. Not thread-safe.
+class ExportFile {
+ public:
+  ExportFile() = default;
+  ~ExportFile() {
+    if (!draft_.empty()) {
+      ::unlink(draft_.c_str());
+    }
+  }
+
+  ExportFile(const ExportFile&) = delete;
+  ExportFile& operator=(const ExportFile&) = delete;
+
+  base::Result<void> open(const std::string& path) {
+    std::error_code error;
+    const auto target = std::filesystem::canonical(path, error);  // a link stays a link
+    path_ = error ? path : target.string();
+    if (!std::filesystem::exists(path, error) || std::filesystem::is_regular_file(path, error)) {
+      std::string draft = path_ + ".partXXXXXX";
+      const int file = ::mkstemp(draft.data());
+      if (file < 0) {
+        return store::system_error(path);
+      }
+      ::close(file);
+      draft_ = draft;
+    }
+    stream_.open(draft_.empty() ? path : draft_, std::ios::binary);
+    return stream_ ? base::Result<void>{} : store::system_error(path);
+  }
+
+  [[nodiscard]] std::ostream& stream() { return stream_; }
+  base::Result<void> finish() {
+    stream_.close();
+    if (!stream_) {
+      return store::system_error(path_);
+    }
+    if (draft_.empty()) {
+      return {};
+    }
+    if (auto synced = store::sync_path(draft_); !synced) {
+      return synced;
+    }
+    if (std::rename(draft_.c_str(), path_.c_str()) != 0) {
+      return store::system_error(path_);
+    }
+    draft_.clear();
+    return store::sync_folder_of(path_);
+  }
+
+ private:
+  std::string path_;
+  std::string draft_;
+  std::ofstream stream_;
+};
 
 using base::Errc;
 
