@@ -6,7 +6,7 @@ troupe_module(cli INTERNAL
     arguments.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
     secrets.hpp new/project_files.hpp
     cluster/client_channel.hpp cluster/cluster.hpp
-    commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
+    commands/commands.hpp commands/control.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     payload/duration.hpp payload/json.hpp payload/line_reader.hpp payload/input_options.hpp
     payload/payload_source.hpp payload/yaml.hpp
@@ -15,12 +15,12 @@ troupe_module(cli INTERNAL
     cluster/client_channel.cpp
     commands/actor_commands.cpp commands/cluster_commands.cpp commands/control.cpp
     commands/list_command.cpp
-    commands/message_command.cpp commands/pending_text.cpp commands/state_command.cpp commands/wait_command.cpp
+    commands/message_command.cpp commands/state_command.cpp commands/wait_command.cpp
     dev/children.cpp dev/dev_command.cpp dev/dev_plan.cpp dev/free_ports.cpp
     keys/keys_command.cpp
     payload/duration.cpp
     payload/payload_source.cpp payload/yaml.cpp
-    commands/state_list_command.cpp payload/exact_json.cpp
+    payload/exact_json.cpp
     store/export_reader.cpp store/export_writer.cpp
     store/progress_bar.cpp store/store_command.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
@@ -29,7 +29,7 @@ troupe_module(cli INTERNAL
     commands/batch_commands.cpp commands/batch_asker.cpp commands/parting_note.cpp
     commands/receiver.cpp commands/submit_command.cpp payload/wire_json.cpp
     commands/ended_list.cpp commands/history_text.cpp commands/pool_command.cpp
-    commands/pool_rules.cpp commands/work_advice.cpp commands/work_change.cpp
+    commands/work_advice.cpp commands/work_change.cpp
     commands/work_list.cpp commands/work_request.cpp commands/work_show.cpp commands/work_logs.cpp
     commands/pool_failures.cpp
     commands/job_input.cpp commands/results_command.cpp commands/schedule_command.cpp

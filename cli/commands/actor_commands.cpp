@@ -5,7 +5,6 @@
 #include "base/text/suggest.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/commands/pending_text.hpp"
 #include "cli/commands/schedule_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_request.hpp"

@@ -11,7 +11,6 @@
 
 #include "base/text/time_text.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/commands/pool_rules.hpp"
 #include "cli/payload/duration.hpp"
 
 namespace troupe::cli {

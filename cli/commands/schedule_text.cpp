@@ -7,7 +7,6 @@
 
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
-#include "cli/commands/pending_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"

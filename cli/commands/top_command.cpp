@@ -2,7 +2,6 @@
 
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/commands/pool_rules.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"

@@ -7,8 +7,8 @@
 
 #include "base/thread_name.hpp"
 #include "cli/commands/batch_commands.hpp"
+#include "cli/commands/commands.hpp"
 #include "cli/commands/history_text.hpp"
-#include "cli/commands/pool_rules.hpp"
 #include "cli/commands/schedule_text.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <utility>
 
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
-#include "cli/commands/pending_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/payload/duration.hpp"
 
@@ -152,6 +152,13 @@ void add_batch_start(const control::BatchStatus& batch, base::WallTime now, Repo
   if (std::string advice = advice_for_blocked_batch(batch); !advice.empty()) {
     report.remarks.push_back(std::move(advice));
   }
+}
+
+std::string last_failure_text(std::uint32_t failures, const std::string& failure) {
+  if (failure.empty()) {
+    return {};
+  }
+  return failures > 0 ? fmt::format("; attempt {} failed: {}", failures, failure) : "; " + failure;
 }
 
 }  // namespace
@@ -436,6 +443,40 @@ std::string running_job_text(const control::RunningJob& job) {
                      progress.empty() ? ", no progress reported"
                                       : ", at " + progress + " since " + uptime_text(job.quiet_ms),
                      job.is_stopping ? ", asked to stop" : "", shown_work_id(job));
+}
+
+std::string delivery_text(const control::DeliveryRow& row) {
+  return fmt::format("{} to '{}', {} old{}{}{}{}", row.message.empty() ? "a message" : row.message,
+                     row.to, duration_text(std::chrono::milliseconds{row.age_ms}),
+                     row.is_recalled ? ", recalled" : "",
+                     row.count > 1 ? fmt::format(", {} behind it", row.count - 1) : "",
+                     row.running > 0 ? fmt::format(", {} running", row.running) : "",
+                     last_failure_text(row.failures, row.failure));
+}
+
+std::string reminder_text(const control::ReminderRow& row) {
+  const std::string span = uptime_text(std::abs(row.in_ms));
+  const std::string last_run =
+      last_run_text(row.last_outcome, row.last_ago_ms, row.failure.empty() ? row.last_why : "");
+  return fmt::format(
+      "{}{} at {}, {}{}{}{}", row.message, row.key.empty() ? "" : " '" + row.key + "'",
+      moment_text(row.time), row.in_ms < 0 ? span + " overdue" : "in " + span,
+      row.schedule.empty() ? "" : ", on the schedule " + row.schedule,
+      last_run.empty() ? "" : "; " + last_run, last_failure_text(row.failures, row.failure));
+}
+
+std::string last_run_text(const std::string& outcome, std::int64_t ago_ms, const std::string& why) {
+  if (outcome.empty()) {
+    return {};
+  }
+  // A schedule that has refused waits for its next time, like a healthy one.
+  std::string shown = outcome;
+  if (outcome != "succeeded" && outcome != "postponed") {
+    std::ranges::transform(shown, shown.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  }
+  return fmt::format("last run {} {} ago{}{}", shown, uptime_text(ago_ms), why.empty() ? "" : ": ",
+                     why);
 }
 
 }  // namespace troupe::cli

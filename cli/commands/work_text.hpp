@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/commands/control.hpp"
 #include "cli/context.hpp"
 
 // Batches, jobs, deliveries and reminders as tables for people.
@@ -42,5 +43,11 @@ namespace troupe::cli {
 [[nodiscard]] std::string shell_operand(const std::string& text);
 /// "Render on n2 for 1m1s, at 12/100 since 58s (film/7@3.18)"
 [[nodiscard]] std::string running_job_text(const control::RunningJob& job);
+
+[[nodiscard]] std::string delivery_text(const control::DeliveryRow& row);
+[[nodiscard]] std::string reminder_text(const control::ReminderRow& row);
+/// "last run REFUSED 3h05m ago: no folder". Empty without an outcome.
+[[nodiscard]] std::string last_run_text(const std::string& outcome, std::int64_t ago_ms,
+                                        const std::string& why);
 
 }  // namespace troupe::cli
