@@ -52,7 +52,7 @@ class ClientCluster final : public Cluster {
         servers_(settings.servers.size()),
         trace_(clients::trace_of_command(settings.job_id, settings.traceparent)) {}
 
-  base::Result<Answer> request(const Request& request) override {
+  clients::Answer request(const Request& request) override {
     using node::control::ReadStream;
     clients::Request own = client_request_of(request, trace_);
     const bool reads_stream = is_control_request<ReadStream>(request);
@@ -67,10 +67,10 @@ class ClientCluster final : public Cluster {
     if (reads_stream && !answer.error) {
       stream_connection_ = answer.connection;
     }
-    return answer_for(std::move(answer), request.timeout);
+    return with_timeout_named(std::move(answer), request.timeout);
   }
 
-  base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) override {
+  std::vector<clients::Answer> request_all(std::span<const Request> requests) override {
     std::size_t bytes = 0;
     for (const Request& request : requests) {
       bytes += request.body.size();
@@ -82,22 +82,13 @@ class ClientCluster final : public Cluster {
     for (const Request& request : requests) {
       all.push_back(client_request_of(request, trace_));
     }
-    std::vector<Answer> answers;
-    std::optional<base::Error> unsent;
-    bool was_any_sent = requests.empty();
+    std::vector<clients::Answer> answers;
     for (const auto& call : connection_->start_all(std::move(all))) {
       (void)connection_->wait(*call);
-      auto answer = answer_for(std::move(call->answer), requests[answers.size()].timeout);
-      if (answer.ok()) {
-        was_any_sent = true;
-        answers.push_back(std::move(*answer));
-      } else {
-        unsent = answer.error();
-        answers.emplace_back(
-            Failure{FailureKind::not_run, base::Outcome::node_lost, answer.error().context});
-      }
+      answers.push_back(
+          with_timeout_named(std::move(call->answer), requests[answers.size()].timeout));
     }
-    return was_any_sent ? base::Result<std::vector<Answer>>{std::move(answers)} : *unsent;
+    return answers;
   }
 
   std::shared_ptr<clients::Connection> connection() override { return connection_; }
@@ -116,20 +107,11 @@ class ClientCluster final : public Cluster {
 
 }  // namespace
 
-base::Result<Answer> answer_for(clients::Answer answer, base::Duration timeout) {
-  if (answer.unsent) {
-    return *answer.unsent;
-  }
-  if (answer.receipt) {
-    return Answer{*answer.receipt};
-  }
-  if (!answer.error) {
-    return Answer{std::move(answer.body)};
-  }
-  if (answer.error->reason == clients::no_answer_text) {
+clients::Answer with_timeout_named(clients::Answer answer, base::Duration timeout) {
+  if (answer.error && answer.error->reason == clients::no_answer_text) {
     answer.error->reason = "no answer came in " + duration_text(timeout);
   }
-  return Answer{std::move(*answer.error)};
+  return answer;
 }
 
 std::unique_ptr<Cluster> connect_cluster(const Settings& settings, const base::Clock& clock) {

@@ -8,8 +8,8 @@
 
 namespace troupe::cli {
 
-/// The client's answer to a request with this timeout, as Cluster::request() gives it.
-[[nodiscard]] base::Result<Answer> answer_for(clients::Answer answer, base::Duration timeout);
+/// If no answer has come, the error gets the time for which the command has waited.
+[[nodiscard]] clients::Answer with_timeout_named(clients::Answer answer, base::Duration timeout);
 
 /// The cluster at the servers of the settings. Connects with the first request. `clock` outlives
 /// it.

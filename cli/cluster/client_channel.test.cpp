@@ -54,16 +54,16 @@ TEST(ClientChannel, AsksARealNode) {
       connect_cluster({.servers = {node.transport->address()}, .cluster = "shop"}, steady_clock);
   for (const char* name : {"hits", "people"}) {
     const auto answer = cluster->request(to(name));
-    ASSERT_TRUE(answer.ok()) << answer.error().text();
-    ASSERT_TRUE(std::holds_alternative<base::Bytes>(*answer));
-    EXPECT_EQ(*base::from_wire<std::string>(std::get<base::Bytes>(*answer)), name);
+    ASSERT_FALSE(answer.unsent) << answer.unsent->text();
+    ASSERT_FALSE(answer.error || answer.receipt);
+    EXPECT_EQ(*base::from_wire<std::string>(answer.body), name);
   }
 }
 
 TEST(ClientChannel, NeedsNoClusterName) {
   NamingNode node{"shop"};
   const auto cluster = connect_cluster({.servers = {node.transport->address()}}, steady_clock);
-  EXPECT_TRUE(cluster->request(to("hits")).ok());
+  EXPECT_FALSE(cluster->request(to("hits")).unsent);
 }
 
 TEST(ClientChannel, IsRefusedByAnotherCluster) {
@@ -71,19 +71,18 @@ TEST(ClientChannel, IsRefusedByAnotherCluster) {
   const auto cluster =
       connect_cluster({.servers = {node.transport->address()}, .cluster = "demo"}, steady_clock);
   const auto answer = cluster->request(to("hits"));
-  ASSERT_FALSE(answer.ok());
-  EXPECT_EQ(answer.error().code, base::Errc::cluster_mismatch) << answer.error().text();
+  ASSERT_TRUE(answer.unsent);
+  EXPECT_EQ(answer.unsent->code, base::Errc::cluster_mismatch) << answer.unsent->text();
 }
 
 TEST(ClientChannel, ReportsMayHaveRunIfTheNodeIsSilent) {
   NamingNode node{"shop"};
   const auto cluster = connect_cluster({.servers = {node.transport->address()}}, steady_clock);
-  ASSERT_TRUE(cluster->request(to("hits")).ok());  // connects, which takes its time
+  ASSERT_FALSE(cluster->request(to("hits")).unsent);  // connects, which takes its time
   const auto answer = cluster->request(to("mute", 20ms));
-  ASSERT_TRUE(answer.ok()) << answer.error().text();
-  const auto* failure = std::get_if<Failure>(&*answer);
-  ASSERT_NE(failure, nullptr);
-  EXPECT_EQ(failure->kind, FailureKind::may_have_run);
+  ASSERT_FALSE(answer.unsent) << answer.unsent->text();
+  ASSERT_TRUE(answer.error);
+  EXPECT_EQ(answer.error->kind, FailureKind::may_have_run);
 }
 
 TEST(ClientChannel, ReportsThatNoNodeAnswers) {
@@ -94,8 +93,8 @@ TEST(ClientChannel, ReportsThatNoNodeAnswers) {
   }
   const auto cluster = connect_cluster({.servers = {address}}, steady_clock);
   const auto answer = cluster->request(to("hits", 2s));
-  ASSERT_FALSE(answer.ok());
-  EXPECT_EQ(answer.error().code, base::Errc::unavailable) << answer.error().text();
+  ASSERT_TRUE(answer.unsent);
+  EXPECT_EQ(answer.unsent->code, base::Errc::unavailable) << answer.unsent->text();
 }
 
 }  // namespace

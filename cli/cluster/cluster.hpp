@@ -2,7 +2,6 @@
 
 #include <memory>
 #include <span>
-#include <variant>
 #include <vector>
 
 #include "base/bytes.hpp"
@@ -20,31 +19,25 @@ namespace troupe::cli {
 
 using clients::Request;
 
-/// The body of a reply, the outcome of a send, or how it failed.
-using Answer = std::variant<base::Bytes, base::Outcome, Failure>;
-
 /// The cluster as a client sees it. Not thread-safe.
 class Cluster {
  public:
   virtual ~Cluster() = default;
-  /// Sends a request and waits for the answer. Connects first if necessary. An error means that
-  /// nothing was sent. After sending, a timeout or a broken connection is a Failure with
-  /// may_have_run.
-  virtual base::Result<Answer> request(const Request& request) = 0;
-  /// The same for several requests, which leave in their order.
-  virtual base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) {
-    std::vector<Answer> answers;
+  /// Sends a request and waits for the answer. Connects first if necessary. After sending, a
+  /// timeout or a broken connection is an error with may_have_run.
+  virtual clients::Answer request(const Request& request) = 0;
+
+  /// The same for several requests, which leave in their order. If the first one cannot leave, no
+  /// other is tried.
+  virtual std::vector<clients::Answer> request_all(std::span<const Request> requests) {
+    std::vector<clients::Answer> answers;
     for (const Request& one : requests) {
-      auto answer = request(one);
-      if (!answer.ok() && answers.empty()) {
-        return answer.error();
-      }
-      answers.push_back(answer.ok() ? std::move(*answer)
-                                    : Failure{FailureKind::not_run, base::Outcome::node_lost,
-                                              answer.error().context});
+      answers.push_back(!answers.empty() && answers.front().unsent ? answers.front()
+                                                                   : request(one));
     }
     return answers;
   }
+
   /// The way of the requests, for the parts of the C++ client that send their own.
   [[nodiscard]] virtual std::shared_ptr<clients::Connection> connection() = 0;
   /// Blocks until the time has passed.

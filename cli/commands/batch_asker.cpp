@@ -21,23 +21,22 @@ constexpr base::Duration batch_request_timeout = std::chrono::seconds{30};
 constexpr base::Duration batch_request_timeout_min = std::chrono::seconds{2};
 
 Problem problem_of_batch_refusal(const Failure& failure, const BatchAsker::Subject& subject) {
-  Problem problem{ExitCode::negative,
-                  failure.reason,
-                  fmt::format("the {} refused the request", subject.noun),
-                  {}};
-  if (failure.code == base::Errc::not_found) {
-    problem = {ExitCode::unknown,
-               failure.reason,
-               {},
-               fmt::format("'{}' shows the {}", subject.list_command, subject.plural)};
-  } else if (failure.code == base::Errc::invalid_argument) {
-    problem.code = ExitCode::usage;
-  } else if (failure.code == base::Errc::limit_exceeded) {
-    problem.code = ExitCode::payload;
-  } else if (failure.code == base::Errc::version_mismatch) {
-    problem.code = ExitCode::version;
+  const auto refusal = [&](ExitCode code) {
+    return Problem{
+        code, failure.reason, fmt::format("the {} refused the request", subject.noun), {}};
+  };
+  switch (failure.code) {
+    case base::Errc::unavailable:
+      return {ExitCode::try_again, fmt::format("the {} is not available", subject.noun),
+              failure.reason, "try again; 'troupe status' shows which nodes are up"};
+    case base::Errc::not_found:
+      return {ExitCode::unknown, failure.reason, "",
+              fmt::format("'{}' shows the {}", subject.list_command, subject.plural)};
+    case base::Errc::invalid_argument: return refusal(ExitCode::usage);
+    case base::Errc::limit_exceeded: return refusal(ExitCode::payload);
+    case base::Errc::version_mismatch: return refusal(ExitCode::version);
+    default: return refusal(ExitCode::negative);
   }
-  return problem;
 }
 
 }  // namespace
@@ -72,7 +71,7 @@ void BatchAsker::note_attempt(const clients::Answer& answer, bool is_repeated) {
     }
     return;
   }
-  problem_ = problem_of(answer_for(answer, timeout()));
+  problem_ = problem_of(with_timeout_named(answer, timeout()));
   if (is_first && is_repeated) {
     ProgressBar{context_.output.terminal(), context_.clock}.clear();
     const auto& servers = context_.settings.servers;
@@ -88,21 +87,17 @@ base::Duration BatchAsker::timeout() const {
                                 : batch_request_timeout;
 }
 
-Problem BatchAsker::problem_of(const base::Result<Answer>& answer) const {
-  if (!answer.ok()) {
-    return problem_of_connection(answer.error(), context_.asking().servers);
+Problem BatchAsker::problem_of(const clients::Answer& answer) const {
+  const std::string servers = servers_text(context_.settings.servers);
+  if (answer.unsent) {
+    return problem_of_connection(*answer.unsent, servers);
   }
-  const auto& failure = std::get<Failure>(*answer);
-  if (failure.kind == FailureKind::refusal && failure.code == base::Errc::unavailable) {
-    return {ExitCode::try_again, fmt::format("the {} is not available", subject_.noun),
-            failure.reason, "try again; 'troupe status' shows which nodes are up"};
-  }
+  const Failure& failure = *answer.error;
   if (failure.kind == FailureKind::refusal) {
     return problem_of_batch_refusal(failure, subject_);
   }
   if (failure.outcome == base::Outcome::no_such_actor && !has_answered_) {
-    return {ExitCode::version,
-            "the node at " + context_.asking().servers + " has no " + subject_.plural,
+    return {ExitCode::version, "the node at " + servers + " has no " + subject_.plural,
             "it has not joined its cluster yet, or no node has --store",
             "ask another node with -s HOST:PORT, or start the nodes with --store"};
   }

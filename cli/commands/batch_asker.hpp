@@ -69,7 +69,7 @@ class BatchAsker {
  private:
   void note_attempt(const clients::Answer& answer, bool is_repeated);
   [[nodiscard]] base::Duration timeout() const;
-  [[nodiscard]] Problem problem_of(const base::Result<Answer>& answer) const;
+  [[nodiscard]] Problem problem_of(const clients::Answer& answer) const;
 
   const std::string id_;
   const Context& context_;

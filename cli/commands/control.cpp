@@ -4,21 +4,19 @@
 
 namespace troupe::cli {
 
-Checked<base::Bytes> control_reply_to(const Asking& asking, const Request& request) {
-  auto answer = asking.cluster.request(request);
-  if (!answer.ok()) {
-    return problem_of_connection(answer.error(), asking.servers);
+Checked<base::Bytes> body_of(clients::Answer answer, const std::string& actor,
+                             const std::string& servers) {
+  if (answer.unsent) {
+    return problem_of_connection(*answer.unsent, servers);
   }
-  if (auto* body = std::get_if<base::Bytes>(&*answer)) {
-    return std::move(*body);
+  if (answer.error) {
+    return actor == control::actor_name ? problem_of_control_failure(*answer.error, servers)
+                                        : problem_of_failure(*answer.error, actor);
   }
-  if (const auto* failure = std::get_if<Failure>(&*answer)) {
-    return problem_of_control_failure(*failure, asking.servers);
+  if (answer.receipt && answer.receipt != base::Outcome::accepted) {
+    return problem_of_outcome(*answer.receipt, actor);
   }
-  return Problem{ExitCode::internal,
-                 "a receipt came instead of the control service's reply",
-                 {},
-                 "use the troupe program of the cluster's release"};
+  return std::move(answer.body);
 }
 
 }  // namespace troupe::cli

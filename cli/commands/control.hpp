@@ -41,15 +41,16 @@ template <class Reply>
   return std::move(*reply);
 }
 
-/// The body of the reply, or a problem.
-[[nodiscard]] Checked<base::Bytes> control_reply_to(const Asking& asking, const Request& request);
+/// The body of the actor's reply, or a problem. Empty for a receipt.
+[[nodiscard]] Checked<base::Bytes> body_of(clients::Answer answer, const std::string& actor,
+                                           const std::string& servers);
 
 /// As ask_control(), but does not decode the reply, and may ask another of Troupe's own actors.
 template <class Message>
 [[nodiscard]] Checked<base::Bytes> ask_control_body(
     const Asking& asking, const Message& message, const std::string& target = control::actor_name) {
-  return control_reply_to(
-      asking, clients::request_of(target, message, asking.timeout, clients::Repeat::never));
+  const Request request = clients::request_of(target, message, asking.timeout, clients::Repeat::never);
+  return body_of(asking.cluster.request(request), target, asking.servers);
 }
 
 /// Asks the connected node's control service.

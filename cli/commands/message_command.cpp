@@ -161,26 +161,6 @@ class LetterWriter {
   std::map<std::string, Receiver> receivers_;  ///< by name, or by pattern
 };
 
-/// The body of a reply. Empty for a receipt.
-Checked<base::Bytes> body_of(const base::Result<Answer>& answer, const std::string& actor,
-                             const Context& context) {
-  if (!answer.ok()) {
-    return problem_of_connection(answer.error(), context.asking().servers);
-  }
-  if (const auto* failure = std::get_if<Failure>(&*answer)) {
-    const bool is_control = actor == control::actor_name;
-    return is_control ? problem_of_control_failure(*failure, context.asking().servers)
-                      : problem_of_failure(*failure, actor);
-  }
-  if (const auto* outcome = std::get_if<base::Outcome>(&*answer)) {
-    if (*outcome != base::Outcome::accepted) {
-      return problem_of_outcome(*outcome, actor);
-    }
-    return base::Bytes{};
-  }
-  return std::get<base::Bytes>(*answer);
-}
-
 Problem unreadable_reply(const std::string& actor, const base::Error& error) {
   return {ExitCode::internal, "the reply of '" + actor + "' cannot be read", error.context,
           "report this with the actor's kind"};
@@ -205,11 +185,10 @@ Done print_stream(const base::Bytes& stream, const std::string& actor, Context& 
         clients::request_of(control::actor_name, next, settings.timeout + std::chrono::seconds{2},
                             clients::Repeat::never));
     // The stream's handler has begun, whatever became of this request (G7).
-    if (auto* const failure = answer.ok() ? std::get_if<Failure>(&*answer) : nullptr;
-        failure != nullptr && failure->kind == FailureKind::not_run) {
-      failure->kind = FailureKind::may_have_run;
+    if (answer.error && answer.error->kind == FailureKind::not_run) {
+      answer.error->kind = FailureKind::may_have_run;
     }
-    const auto body = body_of(answer, actor, context);
+    const auto body = body_of(std::move(answer), actor, context.asking().servers);
     if (!body.ok()) {
       return body.error();
     }
@@ -235,7 +214,7 @@ Done print_stream(const base::Bytes& stream, const std::string& actor, Context& 
 
 Done print_answer(const Letter& letter, Context& context) {
   const Request& request = letter.posting.request;
-  const auto body = body_of(letter.posting.answer, request.target, context);
+  const auto body = body_of(letter.posting.answer, request.target, context.asking().servers);
   if (!body.ok()) {
     Problem problem = body.error();
     if (problem.may_have_run && letter.posting.may_repeat) {
@@ -265,11 +244,11 @@ LineFate fate_of(const Checked<Letter>& letter) {
   if (!letter.ok()) {
     return letter.error().code == ExitCode::unreachable ? LineFate::not_sent : LineFate::failed;
   }
-  const base::Result<Answer>& answer = letter->posting.answer;
-  if (!answer.ok()) {
+  const clients::Answer& answer = letter->posting.answer;
+  if (answer.unsent) {
     return LineFate::not_sent;
   }
-  if (const auto* failure = std::get_if<Failure>(&*answer)) {
+  if (const auto& failure = answer.error) {
     if (failure->kind == FailureKind::may_have_run) {
       return LineFate::in_doubt;
     }
@@ -277,9 +256,8 @@ LineFate fate_of(const Checked<Letter>& letter) {
         failure->kind == FailureKind::not_run && failure->outcome == base::Outcome::node_lost;
     return is_unsent ? LineFate::not_sent : LineFate::failed;
   }
-  const auto* receipt = std::get_if<base::Outcome>(&*answer);
-  return receipt == nullptr || *receipt == base::Outcome::accepted ? LineFate::done
-                                                                   : LineFate::failed;
+  return !answer.receipt || answer.receipt == base::Outcome::accepted ? LineFate::done
+                                                                      : LineFate::failed;
 }
 
 /// Prints the answer.

@@ -14,34 +14,20 @@ namespace {
 constexpr base::Duration room_pause = std::chrono::milliseconds{5};
 constexpr std::size_t rooms_max = 1024;
 
-const Failure* failure_in(const base::Result<Answer>& answer) {
-  return answer.ok() ? std::get_if<Failure>(&*answer) : nullptr;
-}
-
 /// What may have run once is never said not to have run.
-void take_answer(Posting& posting, base::Result<Answer> next) {
-  const Failure* before = failure_in(posting.answer);
-  if (before != nullptr && before->kind == FailureKind::may_have_run) {
-    const auto* receipt = next.ok() ? std::get_if<base::Outcome>(&*next) : nullptr;
-    if (!next.ok() || (receipt != nullptr && *receipt != base::Outcome::accepted)) {
+void take_answer(Posting& posting, clients::Answer next) {
+  const std::optional<Failure>& before = posting.answer.error;
+  if (before && before->kind == FailureKind::may_have_run) {
+    if (next.unsent || (next.receipt && next.receipt != base::Outcome::accepted)) {
       return;
     }
-    if (auto* again = std::get_if<Failure>(&*next);
-        again != nullptr && again->kind == FailureKind::not_run) {
-      again->kind = FailureKind::may_have_run;
-      again->reason +=
+    if (next.error && next.error->kind == FailureKind::not_run) {
+      next.error->kind = FailureKind::may_have_run;
+      next.error->reason +=
           "; it was repeated after: " + before->reason.substr(0, before->reason.find(';'));
     }
   }
   posting.answer = std::move(next);
-}
-
-bool has_met_full_mailbox(const Answer& answer) {
-  if (const auto* failure = std::get_if<Failure>(&answer)) {
-    return failure->kind == FailureKind::not_run && failure->outcome == base::Outcome::mailbox_full;
-  }
-  const auto* receipt = std::get_if<base::Outcome>(&answer);
-  return receipt != nullptr && *receipt == base::Outcome::mailbox_full;
 }
 
 }  // namespace
@@ -62,7 +48,7 @@ void OrderedSender::send(std::vector<Posting*> postings) {
     if (!pause.ok()) {
       for (const Queue& queue : queues) {
         for (Posting* posting : queue.open) {
-          take_answer(*posting, pause.error());
+          take_answer(*posting, {.unsent = pause.error()});
         }
       }
       return;
@@ -92,11 +78,16 @@ base::Result<base::Duration> OrderedSender::send_round(std::vector<Queue>& queue
     }
   }
   auto answers = context_.cluster.request_all(requests);
-  if (!answers.ok()) {
-    return answers.error();
+  if (std::ranges::all_of(answers, [](const auto& one) { return one.unsent.has_value(); })) {
+    return *answers.back().unsent;
+  }
+  for (clients::Answer& one : answers) {
+    if (one.unsent) {  // a node has answered others, so it is worth a repeat
+      one = {.error = Failure{FailureKind::not_run, base::Outcome::node_lost, one.unsent->context}};
+    }
   }
   base::Duration pause{};
-  auto answer = answers->begin();
+  auto answer = answers.begin();
   for (Queue& queue : queues) {
     std::size_t done = 0;  // none is sent again that a later one has passed
     for (std::size_t i = 0; i < queue.in_flight; ++i) {
@@ -139,7 +130,9 @@ std::optional<base::Duration> OrderedSender::pause_before_repeat(const Posting& 
   const base::Duration time_left = std::min(posting.request.timeout, actors::once_repeat_time_max) -
                                    (context_.clock.now() - posting.sent_at);
   const std::string& actor = posting.request.target;
-  if (has_met_full_mailbox(*posting.answer)) {
+  const std::optional<Failure>& failure = posting.answer.error;
+  const bool has_not_run = failure && failure->kind == FailureKind::not_run;
+  if ((has_not_run ? failure->outcome : posting.answer.receipt) == base::Outcome::mailbox_full) {
     if (when_full_ == WhenFull::wait && stuck_ != actor && room_pause < time_left) {
       return room_pause;
     }
@@ -147,8 +140,7 @@ std::optional<base::Duration> OrderedSender::pause_before_repeat(const Posting& 
   } else if (stuck_ == actor) {
     stuck_.clear();
   }
-  const Failure* failure = failure_in(posting.answer);
-  if (failure == nullptr) {
+  if (!failure) {
     return std::nullopt;
   }
   return node::pause_before_repeat(

@@ -14,9 +14,8 @@ namespace troupe::cli {
 /// A request on its way.
 struct Posting {
   Request request;
-  bool may_repeat = false;  ///< also if nobody knows whether it was handled
-  /// The last one. An error means that nothing was sent.
-  base::Result<Answer> answer = base::Error{};
+  bool may_repeat = false;                     ///< also if nobody knows whether it was handled
+  clients::Answer answer{};                    ///< the last one
   base::TimePoint sent_at = base::time_never;  ///< the first time
 };
 

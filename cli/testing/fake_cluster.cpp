@@ -72,6 +72,9 @@ clients::Answer client_answer_of(const base::Result<Answer>& answer) {
   if (const auto* failure = std::get_if<Failure>(&*answer)) {
     return {.error = *failure};
   }
+  if (const auto* outcome = std::get_if<base::Outcome>(&*answer)) {
+    return {.receipt = *outcome};
+  }
   return {.body = std::get<base::Bytes>(*answer)};
 }
 
@@ -93,7 +96,7 @@ class FakeConnection final : public clients::Connection {
       if (own.delay > base::Duration{}) {
         cluster_.pause(own.delay);
       }
-      call->answer = client_answer_of(cluster_.request(own));
+      call->answer = cluster_.request(own);
       call->is_done = true;
     }
     return true;
@@ -134,7 +137,11 @@ void FakeCluster::pause(base::Duration duration) {
   }
 }
 
-base::Result<Answer> FakeCluster::request(const Request& request) {
+clients::Answer FakeCluster::request(const Request& request) {
+  return client_answer_of(answer(request));
+}
+
+base::Result<Answer> FakeCluster::answer(const Request& request) {
   if (!connection_errors.empty()) {
     const base::Error error = connection_errors.front();
     connection_errors.pop_front();

@@ -4,11 +4,17 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "base/clock.hpp"
 #include "cli/cluster/cluster.hpp"
 #include "cli/commands/control.hpp"
+
+namespace troupe::cli {
+/// What a test lets the cluster answer: the body of a reply, the outcome of a send, or a failure.
+using Answer = std::variant<base::Bytes, base::Outcome, Failure>;
+}  // namespace troupe::cli
 
 namespace troupe::cli::testing {
 
@@ -18,7 +24,7 @@ class FakeCluster final : public Cluster {
  public:
   FakeCluster();
 
-  base::Result<Answer> request(const Request& request) override;
+  clients::Answer request(const Request& request) override;
   std::shared_ptr<clients::Connection> connection() override;
   void pause(base::Duration duration) override;
 
@@ -51,6 +57,7 @@ class FakeCluster final : public Cluster {
   base::ManualClock clock;
 
  private:
+  base::Result<Answer> answer(const Request& request);
   base::Result<Answer> answer_control(const Request& request);
 };
 

@@ -59,10 +59,10 @@ class Session {
  private:
   struct Lent final : Cluster {
     explicit Lent(FakeCluster& lent) : cluster(lent) {}
-    base::Result<Answer> request(const Request& request) override {
+    clients::Answer request(const Request& request) override {
       return cluster.request(request);
     }
-    base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) override {
+    std::vector<clients::Answer> request_all(std::span<const Request> requests) override {
       cluster.requests_at_once_max = std::max(cluster.requests_at_once_max, requests.size());
       return cluster.request_all(requests);
     }

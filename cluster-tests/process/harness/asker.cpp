@@ -46,12 +46,10 @@ void Asker::run(const cli::Settings& settings, int network) {
     Ask ask{.began = clock.now()};
     const auto answer = client->request(next_of(actor_));
     ask.ended = clock.now();
-    if (answer.ok()) {
-      if (const auto* body = std::get_if<base::Bytes>(&*answer)) {
-        ask.ticket = base::from_wire<std::int64_t>(*body).value();
-      } else if (const auto* failure = std::get_if<cli::Failure>(&*answer)) {
-        ask.may_have_run = failure->kind == cli::FailureKind::may_have_run;
-      }
+    if (answer.error) {
+      ask.may_have_run = !answer.unsent && answer.error->kind == cli::FailureKind::may_have_run;
+    } else {
+      ask.ticket = base::from_wire<std::int64_t>(answer.body).value();
     }
     base::MutexLock lock{mutex_};
     asks_.push_back(ask);

@@ -50,10 +50,9 @@ void Requests::run(const cli::Settings& settings) {
     }
     for (bool is_answered = false; !is_answered;) {
       const auto answer = client->request(requests_[number]);
-      const auto* body = answer.ok() ? std::get_if<base::Bytes>(&*answer) : nullptr;
-      const auto* failure = answer.ok() ? std::get_if<cli::Failure>(&*answer) : nullptr;
-      const bool is_refused = failure != nullptr && failure->kind == cli::FailureKind::refusal;
-      EXPECT_FALSE(is_refused) << failure->reason;
+      const auto* body = answer.error || answer.receipt ? nullptr : &answer.body;
+      const bool is_refused = answer.error && answer.error->kind == cli::FailureKind::refusal;
+      EXPECT_FALSE(is_refused) << answer.error->reason;
       base::MutexLock lock{mutex_};
       is_answered = body != nullptr || is_refused;
       if (is_answered) {
