@@ -294,13 +294,11 @@ class Parser {
         ->needs(lines)
         ->check(CLI::IsMember({"json", "csv", "tsv", "lines", "nul"}).description(""))
         ->type_name("FORM");
-    last_
-        ->add_option("--input-field", input.field,
+    option("--input-field", "TEXT", input.field,
                      "For lines and nul: the field that each entry fills, such as file or n:int")
         ->needs(lines)
         ->option_text("FIELD");
-    last_
-        ->add_option("--input-encoding", input.encoding,
+    option("--input-encoding", "TEXT", input.encoding,
                      "Of an input without a byte order mark, such as windows-1250 (UTF-8)")
         ->needs(lines)
         ->option_text("ENCODING");
@@ -321,8 +319,7 @@ class Parser {
       flag("--trace", command.is_traced, "Also show the handlers that the message leads to")
           ->excludes(lines);
     }
-    last_
-        ->add_option("--name-from", command.name_from,
+    option("--name-from", "TEXT", command.name_from,
                      "Append this field of each line to NAME, a prefix such as account/")
         ->needs(lines)
         ->option_text("FIELD");
@@ -745,11 +742,8 @@ class Parser {
     place("FOLDER", project.folder, "A new folder; its name is that of the program")->required();
     auto& dev =
         add("dev", "Run a local cluster with a temporary store, until Ctrl-C", DevCommand{});
-    last_
-        ->add_option_function<std::string>(
-            "PROGRAM", [&dev](const std::string& path) { dev.program = path; },
-            "The path of your own program (trouped). Each node also gets the words after --")
-        ->type_name("");
+    place("PROGRAM", dev.program,
+          "The path of your own program (trouped). Each node also gets the words after --");
     number("--nodes", "COUNT", dev.nodes, "Number of nodes (3)", 1, 9);
     number("--port", "PORT", dev.port, "Port of the first node (7400, or free ones)", 1, 65535);
     repeated("--pool", "TEXT", dev.pools, "A pool of commands on each node; may be repeated")

@@ -11,44 +11,35 @@ namespace {
 using base::Errc;
 using base::Outcome;
 
-ExitCode exit_code_of(Errc code) {
-  switch (code) {
-    case Errc::invalid_argument: return ExitCode::usage;
-    case Errc::malformed: return ExitCode::payload;
-    case Errc::not_found: return ExitCode::unknown;
-    case Errc::already_exists:
-    case Errc::refused: return ExitCode::negative;
-    case Errc::unavailable:
-    case Errc::limit_exceeded:
-    case Errc::timed_out:
-    case Errc::stale_incarnation:
-    case Errc::closed: return ExitCode::try_again;
-    case Errc::version_mismatch: return ExitCode::version;
-    case Errc::cluster_mismatch:
-    case Errc::address_in_use: return ExitCode::configuration;
-    case Errc::internal: return ExitCode::internal;
-  }
-  return ExitCode::internal;
-}
+struct CodeText {
+  ExitCode code;
+  const char* todo;
+};
 
-std::string todo_of(Errc code) {
+CodeText text_of(Errc code) {
+  using enum ExitCode;
   switch (code) {
-    case Errc::invalid_argument: return "'troupe --help' shows how to call each command";
-    case Errc::malformed: return "'troupe types' shows what each kind takes";
-    case Errc::not_found: return "'troupe ls' and 'troupe node ls' list what there is";
-    case Errc::already_exists: return "choose another name, or stop the holder: 'troupe stop NAME'";
-    case Errc::unavailable: return "try again; 'troupe status' shows which nodes are up";
+    case Errc::invalid_argument: return {usage, "'troupe --help' shows how to call each command"};
+    case Errc::malformed: return {payload, "'troupe types' shows what each kind takes"};
+    case Errc::not_found: return {unknown, "'troupe ls' and 'troupe node ls' list what there is"};
+    case Errc::already_exists:
+      return {negative, "choose another name, or stop the holder: 'troupe stop NAME'"};
+    case Errc::refused: return {negative, ""};
+    case Errc::unavailable:
+      return {try_again, "try again; 'troupe status' shows which nodes are up"};
     case Errc::limit_exceeded:
     case Errc::timed_out:
     case Errc::stale_incarnation:
-    case Errc::closed: return "try again, or wait longer with --timeout";
-    case Errc::refused: return {};
-    case Errc::version_mismatch: return "use the troupe program of the cluster's release";
-    case Errc::cluster_mismatch: return "name the cluster with --cluster or TROUPE_CLUSTER";
-    case Errc::address_in_use: return "choose another address";
-    case Errc::internal: return "this is a bug of Troupe; please report it with the node's log";
+    case Errc::closed: return {try_again, "try again, or wait longer with --timeout"};
+    case Errc::version_mismatch:
+      return {version, "use the troupe program of the cluster's release"};
+    case Errc::cluster_mismatch:
+      return {configuration, "name the cluster with --cluster or TROUPE_CLUSTER"};
+    case Errc::address_in_use: return {configuration, "choose another address"};
+    case Errc::internal:
+      return {internal, "this is a bug of Troupe; please report it with the node's log"};
   }
-  return {};
+  return {internal, ""};
 }
 
 std::string quoted(std::string_view actor) {
@@ -95,13 +86,13 @@ Problem problem_of_refusal(const Failure& failure) {
   if (what.starts_with(name + ": ")) {
     what.remove_prefix(name.size() + 2);
   }
-  std::string todo = todo_of(failure.code);
+  std::string todo = text_of(failure.code).todo;
   const auto hint = what.rfind("; did you mean");
   if (hint != std::string_view::npos) {
     todo = what.substr(hint + 2);
     what = what.substr(0, hint);
   }
-  return {exit_code_of(failure.code),
+  return {text_of(failure.code).code,
           what.empty() ? "the request was refused without a reason" : std::string{what},
           "the node answered " + name, std::move(todo)};
 }
@@ -154,17 +145,17 @@ Problem problem_of_connection(const base::Error& error, std::string_view servers
                   error, "name the folder of your keys with --keys or TROUPE_KEYS")};
     case Errc::version_mismatch:
       return {ExitCode::version, "the node at " + where + " speaks another protocol version",
-              error.context, todo_of(error.code)};
+              error.context, text_of(error.code).todo};
     case Errc::cluster_mismatch:
       return {ExitCode::configuration, "the node at " + where + " belongs to another cluster",
-              error.context, todo_of(error.code)};
+              error.context, text_of(error.code).todo};
     case Errc::invalid_argument:
       return {ExitCode::usage, "cannot use the server list " + where, error.context,
               "write it as -s HOST:PORT,HOST:PORT"};
     default: break;
   }
-  return {exit_code_of(error.code), "the connection to " + where + " failed", error.text(),
-          todo_of(error.code)};
+  return {text_of(error.code).code, "the connection to " + where + " failed", error.text(),
+          text_of(error.code).todo};
 }
 
 Problem problem_of_failure(const Failure& failure, std::string_view actor) {

@@ -46,12 +46,9 @@ Checked<base::CompactValue> encode_job(const Receiver& pool, const Checked<Value
     return Problem{ExitCode::payload, "the payload is no JSON object",
                    "a message has fields with names", R"(write it like {"number": 7})"};
   }
-  auto body = pool.is_described ? encode_compact(pool.structs, pool.message.name, *payload)
-                                : encode_compact(*payload);
+  auto body = encode_for(pool, *payload, "correct it");
   if (!body.ok()) {
-    const bool is_bug = body.error().code == base::Errc::internal;
-    return Problem{is_bug ? ExitCode::internal : ExitCode::payload, body.error().context, pool.fits,
-                   is_bug ? "report this with the actor's kind" : "correct it"};
+    return body;
   }
   if (body->bytes.size() > control::batch_value_bytes_max) {
     return Problem{ExitCode::payload, "the message is too large", "a message has at most 16 MiB",

@@ -99,12 +99,9 @@ class LetterWriter {
       std::erase_if(std::get<Value::Object>(payload->data),
                     [&](const Value::Field& field) { return field.name == command_.name_from; });
     }
-    auto body = receiver.is_described ? encode_compact(structs, command_.message, *payload)
-                                      : encode_compact(*payload);
+    auto body = encode_for(receiver, *payload, not_sent());
     if (!body.ok()) {
-      const bool broken = body.error().code == base::Errc::internal;
-      return Problem{broken ? ExitCode::internal : ExitCode::payload, body.error().context,
-                     receiver.fits, broken ? "report this with the actor's kind" : not_sent()};
+      return body.error();
     }
     if (receiver.is_described) {
       body->leave_types_to_receiver();

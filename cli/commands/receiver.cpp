@@ -68,6 +68,20 @@ Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& a
                   is_pool(kind)};
 }
 
+Checked<EncodedPayload> encode_for(const Receiver& receiver, const Value& payload,
+                                   const char* todo) {
+  if (!receiver.is_described) {
+    return encode_compact(payload);
+  }
+  auto body = encode_compact(receiver.structs, receiver.message.name, payload);
+  if (!body.ok()) {
+    const bool is_bug = body.error().code == base::Errc::internal;
+    return Problem{is_bug ? ExitCode::internal : ExitCode::payload, body.error().context,
+                   receiver.fits, is_bug ? "report this with the actor's kind" : todo};
+  }
+  return std::move(*body);
+}
+
 bool needs_payload(const Structs& structs, const std::string& message, const Context& context) {
   const auto schema = std::ranges::find(structs, message, &base::StructSchema::name);
   return schema == structs.end() ? context.has_input : !schema->fields.empty();

@@ -25,6 +25,10 @@ struct Receiver {
 /// Fails with unknown if the kind does not take the message.
 [[nodiscard]] Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& actor,
                                             const std::string& message);
+/// Checks the payload if the receiver is described. `todo` is the advice for one that does not fit.
+[[nodiscard]] Checked<EncodedPayload> encode_for(const Receiver& receiver, const Value& payload,
+                                                 const char* todo);
+
 /// Fails with usage if the options contradict each other.
 [[nodiscard]] Checked<void> check_input_options(const InputOptions& options);
 /// For reading the payloads of --each-line from `source`, which is JSON, @FILE or -.

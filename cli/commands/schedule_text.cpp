@@ -264,10 +264,4 @@ std::optional<control::WhyReply> why_of_schedule(const std::string& name, const 
   return why;
 }
 
-bool has_schedule(const std::string& name, const Context& context) {
-  const auto found =
-      ask_control(context.asking(), control::ListSchedules{.prefix = name, .limit = 1});
-  return found.ok() && !found->schedules.empty() && found->schedules.front().name == name;
-}
-
 }  // namespace troupe::cli

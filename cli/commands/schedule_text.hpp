@@ -26,7 +26,6 @@ namespace troupe::cli {
 /// run has failed, was refused or was skipped.
 [[nodiscard]] std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filter,
                                                                const Context& context);
-[[nodiscard]] bool has_schedule(const std::string& name, const Context& context);
 /// Empty if there is no such schedule.
 [[nodiscard]] std::optional<control::WhyReply> why_of_schedule(const std::string& name,
                                                                const Context& context);

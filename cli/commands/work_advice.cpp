@@ -104,7 +104,7 @@ Problem with_advice_for_id(Problem problem, const std::string& id, const Context
             fmt::format("write --batch={} instead, or {} for its first job", shell_word(id),
                         shell_word(id + "/0"))};
   }
-  if (has_schedule(id, context)) {
+  if (why_of_schedule(id, context).has_value()) {
     return {ExitCode::usage, "'" + id + "' is the name of a schedule",
             "'troupe work' steers only the schedules of actors",
             "use 'troupe schedule', as in: troupe schedule show " + shell_operand(id)};

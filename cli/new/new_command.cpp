@@ -10,6 +10,7 @@
 
 #include "base/version.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/work_text.hpp"
 #include "cli/new/project_files.hpp"
 
 namespace troupe::cli {
@@ -49,15 +50,6 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
     text.replace(at, from.size(), to);
   }
   return text;
-}
-
-/// As one word of a shell, which no program takes for an option.
-std::string shell_path(const std::string& path) {
-  const std::string word = path.starts_with('-') ? "./" + path : path;
-  const std::string bare = std::string{lower_case} + "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
-  return word.find_first_not_of(bare) == std::string::npos
-             ? word
-             : "'" + replaced(word, "'", "'\\''") + "'";
 }
 
 std::error_code write_project(const std::filesystem::path& folder, const std::string& name) {
@@ -122,10 +114,12 @@ Done run_new(const NewCommand& command, Output& output) {
   output.done("wrote the project " + name + "; its README.md says more", name,
               Value::Object{{"name", name}, {"folder", folder.string()}});
   if (output.options().has_tables() && !output.options().quiet) {
+    // No program takes it for an option.
+    const std::string path = (folder.string().starts_with('-') ? "./" : "") + folder.string();
     output.text(
         fmt::format("\n  cd {}\n  cmake -B build && cmake --build build -j2\n"
                     "  ctest --test-dir build --output-on-failure\n  troupe dev ./build/{}\n",
-                    shell_path(folder), name));
+                    shell_word(path), name));
   }
   return ExitCode::done;
 }
