@@ -34,7 +34,7 @@ troupe_module(cli INTERNAL
     commands/pool_failures.cpp
     commands/job_input.cpp commands/results_command.cpp commands/schedule_command.cpp
     commands/schedule_text.cpp commands/start_text.cpp
-    witness/run_command.cpp witness/witness.cpp
+    witness/run_command.cpp
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
     payload/column_sums.cpp payload/text_decoder.cpp
