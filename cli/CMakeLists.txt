@@ -24,13 +24,13 @@ troupe_module(cli INTERNAL
     store/export_reader.cpp store/export_writer.cpp
     store/progress_bar.cpp store/store_command.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
-    commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
+    commands/top_command.cpp commands/follow_commands.cpp
     new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
     commands/batch_commands.cpp commands/batch_asker.cpp commands/parting_note.cpp
     commands/receiver.cpp commands/submit_command.cpp payload/wire_json.cpp
     commands/ended_list.cpp commands/history_text.cpp commands/pool_command.cpp
     commands/work_advice.cpp commands/work_change.cpp
-    commands/work_list.cpp commands/work_request.cpp commands/work_show.cpp commands/work_logs.cpp
+    commands/work_list.cpp commands/work_show.cpp commands/work_logs.cpp
     commands/pool_failures.cpp
     commands/job_input.cpp commands/results_command.cpp commands/schedule_command.cpp
     commands/schedule_text.cpp commands/start_text.cpp

@@ -12,7 +12,6 @@
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"
-#include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/payload/wire_json.hpp"
 

@@ -13,7 +13,7 @@
 #include "base/text/time_text.hpp"
 #include "cli/commands/batch_asker.hpp"
 #include "cli/commands/work_advice.hpp"
-#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/payload/payload_reader.hpp"
 #include "cli/payload/payload_source.hpp"
 #include "cli/store/progress_bar.hpp"

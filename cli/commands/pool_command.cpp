@@ -10,7 +10,7 @@
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/work_advice.hpp"
-#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
 
 // `troupe work pause`, `resume` and `limit`.

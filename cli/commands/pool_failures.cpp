@@ -5,7 +5,6 @@
 
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"
-#include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/store/progress_bar.hpp"
 

@@ -11,7 +11,7 @@
 #include "cli/commands/job_input.hpp"
 #include "cli/commands/schedule_text.hpp"
 #include "cli/commands/work_advice.hpp"
-#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
 
 // `troupe schedule`.

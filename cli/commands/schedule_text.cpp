@@ -8,7 +8,7 @@
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "cli/commands/start_text.hpp"
-#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
 
 namespace troupe::cli {

@@ -8,7 +8,7 @@
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/job_input.hpp"
 #include "cli/commands/start_text.hpp"
-#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
 #include "clients/cpp/batch_link.hpp"
 

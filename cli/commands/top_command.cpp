@@ -3,7 +3,7 @@
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/start_text.hpp"
-#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/payload/duration.hpp"
 

@@ -11,7 +11,7 @@
 #include "base/text/suggest.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/schedule_text.hpp"
-#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
 
 namespace troupe::cli {

@@ -8,7 +8,6 @@
 #include "base/text/characters.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"
-#include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 
 // `troupe work retry`, `cancel` and `run` for ids and filters.

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "cli/commands/commands.hpp"
 
-// The parts of `troupe work`, among which work_command.cpp chooses.
+// The parts of `troupe work`, among which work_command.cpp chooses, and what they share.
 
 namespace troupe::cli {
 
@@ -39,5 +41,34 @@ inline constexpr std::uint64_t work_rows_in_table = 20;
 /// `retry`, `cancel` and `run` with ids or a filter.
 [[nodiscard]] Done change_work(const WorkCommand& command, const control::WorkFilter& filter,
                                Context& context);
+
+/// The node has to give up before this program does, or a partial answer would be lost.
+struct WorkAsking {
+  explicit WorkAsking(const Context& context);
+
+  Asking asking;
+  std::uint32_t wait_ms = 0;
+};
+
+/// The time may lack its zone, which is then UTC, its seconds, or its time of day.
+[[nodiscard]] std::optional<base::WallTime> parse_wall_time(const std::string& text);
+
+[[nodiscard]] Checked<control::WorkFilter> work_filter_of(const WorkCommand& command,
+                                                          base::WallTime now);
+/// Whether these two fields of the filter hold.
+[[nodiscard]] bool has_receiver_and_message(const control::WorkFilter& filter,
+                                            const std::string& receiver,
+                                            const std::string& message);
+
+/// Appends the sentences that `all` lacks.
+void append_new(std::vector<std::string>& all, const std::vector<std::string>& more);
+/// report_unanswered() and report_unknown().
+ExitCode report_gaps(const std::vector<std::string>& unanswered,
+                     const std::vector<std::string>& unknown, Output& output);
+
+/// Much faster than to_value(), which encodes and decodes.
+[[nodiscard]] Value::Object fields_of(const control::WorkRow& row);
+/// Without its input and its reply, which are MessagePack. The code of a refusal is a name.
+[[nodiscard]] Value job_value(const control::JobStatus& job);
 
 }  // namespace troupe::cli

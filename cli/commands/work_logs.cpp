@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "cli/commands/work_commands.hpp"
-#include "cli/commands/work_request.hpp"
 
 // `troupe work logs ID`.
 

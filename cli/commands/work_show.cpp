@@ -8,7 +8,6 @@
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_commands.hpp"
-#include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 
 // `troupe work show ID`.

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/text/characters.hpp"
-#include "cli/payload/table_header.hpp"
 
 namespace troupe::cli {
 

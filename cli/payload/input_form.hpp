@@ -65,4 +65,11 @@ struct InputForm {
 [[nodiscard]] std::optional<Problem> doubt_of_plain_line(std::string_view line, std::size_t index,
                                                          const InputTerms& terms);
 
+/// The header is the first line that names the fields. If they are unknown, it is the first line
+/// that is not empty. Empty if these lines have none. The form is unreadable if it is in doubt.
+[[nodiscard]] std::optional<InputForm> find_table(const std::vector<std::string>& head,
+                                                  const InputTerms& terms, bool is_last);
+/// Whether an option, the file's name, or Excel's first line "sep=;" says so.
+[[nodiscard]] bool is_declared_table(std::string_view first, const InputTerms& terms);
+
 }  // namespace troupe::cli

@@ -1,10 +1,10 @@
-#include "cli/payload/table_header.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <utility>
 
 #include "base/text/characters.hpp"
+#include "cli/payload/input_form.hpp"
 
 namespace troupe::cli {
 

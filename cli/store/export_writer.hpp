@@ -5,9 +5,11 @@
 #include <string>
 #include <utility>
 
-#include "cli/store/copied_names.hpp"
 #include "cli/store/progress_bar.hpp"
+#include "registry/names/log_entry.hpp"
+#include "registry/names/store_state.hpp"
 #include "store/copy/store_copy.hpp"
+#include "store/log.hpp"
 
 namespace troupe::cli {
 
@@ -17,6 +19,24 @@ struct ExportCounts {
   std::uint64_t states = 0;
   std::uint64_t entries = 0;
   std::uint64_t records = 0;  ///< of names
+};
+
+/// The names of a store, as its log gives them. Not thread-safe.
+class CopiedNames final : public store::StateMachine {
+ public:
+  void apply(base::ByteView entry) override {
+    unreadable_entries_ += registry::apply_log_entry(state_, entry) ? 0 : 1;
+  }
+  [[nodiscard]] base::Bytes snapshot() const override { return state_.snapshot(); }
+  [[nodiscard]] bool restore(base::ByteView snapshot) override { return state_.restore(snapshot); }
+  void reboot() override { state_.reboot(0); }
+
+  [[nodiscard]] const registry::StoreState& state() const { return state_; }
+  [[nodiscard]] std::uint64_t unreadable_entries() const { return unreadable_entries_; }
+
+ private:
+  registry::StoreState state_;
+  std::uint64_t unreadable_entries_ = 0;
 };
 
 /// Writes a store as the JSON lines that docs/store-format.md describes. Not thread-safe. What
