@@ -8,7 +8,7 @@ troupe_module(gateway PART_OF node
     api/json_fields.cpp api/json_schemas.cpp api/json_thread.cpp
     api/message_body.cpp api/openapi.cpp api/pages.cpp api/pool_routes.cpp api/problem.cpp
     api/request.cpp api/request_json.cpp
-    api/route.cpp api/route_operation.cpp api/route_table.cpp api/schedule_routes.cpp
+    api/route.cpp api/route_table.cpp api/schedule_routes.cpp
     api/schemas.cpp
     http/connection_table.cpp
   TESTS

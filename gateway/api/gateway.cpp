@@ -11,7 +11,6 @@
 #include "gateway/api/pages.hpp"
 #include "gateway/api/request.hpp"
 #include "gateway/api/request_json.hpp"
-#include "gateway/api/route_operation.hpp"
 #include "gateway/api/route_table.hpp"
 #include "protocol/permissions.hpp"
 #include "protocol/watch_protocol.hpp"
@@ -21,13 +20,6 @@ namespace troupe::node::gateway {
 namespace {
 
 using What = Route::What;
-
-Checked<HttpResponse> json_response(const Checked<std::string>& text) {
-  if (!text.ok()) {
-    return text.error();
-  }
-  return HttpResponse{.body = *text + "\n", .type = "application/json"};
-}
 
 HttpResponse accepted_response() {
   return {.status = 202, .body = "{\"outcome\":\"accepted\"}\n", .type = "application/json"};
@@ -277,8 +269,7 @@ Checked<void> Gateway::logged(Checked<void> checked, const Request& request) {
   if (!checked.ok() && (checked.error().status == 401 || checked.error().status == 403)) {
     const std::string key = access_.key_name(request.http->header("Authorization"));
     parts_.audit->note_refused(
-        {key, http_client}, [&] { return operation_of_route(request.route, *request.http); },
-        checked.error().detail);
+        {key, http_client}, [&] { return request.operation(); }, checked.error().detail);
   }
   return checked;
 }
@@ -416,20 +407,17 @@ void Gateway::answer_reply(Request&& request, base::Bytes reply) {
   const std::size_t bytes = reply.size();
   converter.run(
       bytes, nullptr,
-      [reply = std::move(reply), has_states] {
-        return json_response(reply_json(reply, has_states));
-      },
-      [this, request = std::move(request)](Checked<HttpResponse> response) mutable {
+      [reply = std::move(reply), has_states] { return reply_json(reply, has_states); },
+      [this, request = std::move(request)](Checked<std::string> json) {
+        HttpHeaders headers;
         // So a page can leave out what its key may not do, without trying it.
-        if (response.ok() && request.route.name == control::actor_name) {
+        if (request.route.name == control::actor_name) {
           if (const auto client = access_.identify(request.http->header("Authorization"));
               client.ok()) {
-            response->headers.emplace_back("Troupe-Role", transport::to_string((*client)->role));
+            headers.emplace_back("Troupe-Role", transport::to_string((*client)->role));
           }
         }
-        room.hold(request.http, response.ok() ? response->body.size() : 0,
-                  std::move(request.booking));
-        request.answer(response);
+        request.answer_in_json(std::move(json), std::move(headers));
       });
 }
 
@@ -511,7 +499,7 @@ void Gateway::describe_routes(const Request& request, const control::TypesReply&
   auto then = [&options = parts_.options, kinds = types.kinds](
                   const Request& reader, const Schemas::Schema& service) mutable {
     kinds.push_back(public_part(*service));
-    reader.answer(json_response(openapi_document(options.cluster, kinds, options.has_keys)));
+    reader.answer_in_json(openapi_document(options.cluster, kinds, options.has_keys));
   };
   schemas.describe(control::actor_name, unless_failed(request, std::move(then)));
 }

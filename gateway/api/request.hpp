@@ -7,6 +7,7 @@
 
 #include "gateway/api/answer_json.hpp"
 #include "gateway/api/gateway.hpp"
+#include "protocol/operation.hpp"
 
 namespace troupe::node::gateway {
 
@@ -32,6 +33,9 @@ struct Request {
   [[nodiscard]] Call call_to(std::string name, bool may_repeat) const;
   /// This one is not traced or repeated, and goes on if the client is dropped.
   [[nodiscard]] Call plain_call_to_control() const;
+  /// For the log of a refusal: the message that the route would have sent, as a client of the wire
+  /// names it.
+  [[nodiscard]] Operation operation() const;
 };
 
 // Each answers a request whose key has the role for its route.
