@@ -67,11 +67,48 @@ void ignore_new_connections(int listener) {
 class HttpServer::Server {
  public:
   /// Throws boost::system::system_error.
-  Server(const tcp::endpoint& address, const std::vector<Callbacks>& callbacks,
-         base::Random random);
+  Server(const tcp::endpoint& address, const std::vector<Callbacks>& callbacks, base::Random random)
+      : callbacks_(callbacks),
+        protocol_(address.protocol()),
+        table_(connection_limits(callbacks.size()), random,
+               [this](ConnectionTable::Id id) { thread(id.thread).drop(id.number); }),
+        threads_(make_threads(address.address().is_loopback())),
+        acceptor_(thread(0).io()) {
+    if (const ErrorCode error = open_socket(acceptor_, protocol_)) {
+      throw boost::system::system_error{error};
+    }
+    acceptor_.set_option(net::socket_base::reuse_address{true});
+    acceptor_.bind(address);
+    acceptor_.listen();
+  }
+
   /// Throws std::system_error, and has then joined its threads.
-  void start();
-  void stop();
+  void start() {
+    try {
+      for (std::size_t number = 0; number < threads_.size(); ++number) {
+        thread(number).start(fmt::format("http-{}", number));
+      }
+    } catch (const std::system_error&) {
+      std::ranges::for_each(threads_, &HttpThread::stop);
+      throw;
+    }
+    is_running_ = true;
+    accept_after({});
+  }
+
+  /// 1. Close the port. 2. End the streams. 3. Wait for the open requests. 4. Join the threads.
+  /// None ends before that, because a request on one thread may wait for work on another.
+  void stop() {
+    if (!std::exchange(is_running_, false)) {
+      return;
+    }
+    await(thread(0), [this] { close_port(); });
+    table_.await_first_requests(answer_time_at_stop);
+    drain(answer_time_at_stop);
+    // An open request may have become a stream meanwhile. Without a last event it would seem whole.
+    drain(last_event_time_at_stop);
+    std::ranges::for_each(threads_, &HttpThread::stop);
+  }
 
   [[nodiscard]] std::uint16_t port() const { return acceptor_.local_endpoint().port(); }
   [[nodiscard]] HttpThread& thread(std::size_t number) { return *threads_[number]; }
@@ -79,14 +116,79 @@ class HttpServer::Server {
  private:
   using Threads = std::vector<std::unique_ptr<HttpThread>>;
 
-  [[nodiscard]] Threads make_threads(bool is_loopback);
-  void accept_after(base::Duration delay);
-  void accept();
-  void close_port();
+  [[nodiscard]] Threads make_threads(bool is_loopback) {
+    Threads threads;
+    for (const Callbacks& own : callbacks_) {
+      threads.push_back(std::make_unique<HttpThread>(table_, HttpResponder{own, is_loopback}));
+    }
+    return threads;
+  }
+
+  void accept_after(base::Duration delay) {
+    thread(0).run_after(delay, [this] { accept(); });
+  }
+
+  void accept() {
+    if (!acceptor_.is_open()) {
+      return;
+    }
+    for (int count = 0; count < accepts_a_round; ++count) {
+      const int descriptor = ::accept4(acceptor_.native_handle(), nullptr, nullptr, SOCK_CLOEXEC);
+      if (descriptor < 0 && (errno == EAGAIN || errno == ECONNABORTED)) {
+        break;
+      }
+      if (descriptor < 0) {
+        accept_after(std::chrono::seconds{1});  // there may be free descriptors by then
+        return;
+      }
+      const ConnectionTable::Added added = table_.add();
+      thread(added.handle.id.thread).serve(descriptor, protocol_, added.handle);
+      if (added.awaited_thread) {
+        // Otherwise the descriptors of evicted connections would pile up behind a slow thread.
+        thread(*added.awaited_thread).run_after({}, [this] { accept_after({}); });
+        return;
+      }
+    }
+    acceptor_.async_wait(tcp::acceptor::wait_read, [this](ErrorCode) { accept(); });
+  }
+
+  /// A proxy that has sent a request cannot know that it has not run, if its connection is reset.
+  /// So each connection that the system has accepted is served (G12).
+  void close_port() {
+    const int listener = acceptor_.native_handle();
+    ignore_new_connections(listener);
+    ::poll(nullptr, 0, handshake_time_at_stop.count());
+    for (std::size_t count = 0; count < connections_max; ++count) {
+      const int descriptor = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+      if (descriptor >= 0) {
+        const ConnectionTable::Handle handle = table_.add().handle;
+        thread(handle.id.thread).serve(descriptor, protocol_, handle);
+      } else if (errno != ECONNABORTED) {
+        break;
+      }
+    }
+    ErrorCode ignored;
+    acceptor_.close(ignored);
+  }
+
   /// Ends the open streams, and waits at most `time` until all answers have left.
-  void drain(base::Duration time);
+  void drain(base::Duration time) {
+    for (std::size_t number = 0; number < threads_.size(); ++number) {
+      thread(number).begin_drain(callbacks_[number].last_event);
+    }
+    for (const auto& each : threads_) {
+      await(*each, [] {});  // so that a thread that is behind also gets the whole time
+    }
+    table_.drain(time);
+  }
+
   /// Blocks until the thread has done all that it was given so far, and then `work`.
-  static void await(HttpThread& thread, std::function<void()> work);
+  static void await(HttpThread& thread, std::function<void()> work) {
+    const auto task = std::make_shared<std::packaged_task<void()>>(std::move(work));
+    const std::future<void> done = task->get_future();
+    thread.run_after({}, [task] { (*task)(); });
+    done.wait();
+  }
 
   const std::vector<Callbacks>& callbacks_;
   const tcp protocol_;
@@ -95,121 +197,6 @@ class HttpServer::Server {
   tcp::acceptor acceptor_;
   bool is_running_ = false;
 };
-
-HttpServer::Server::Server(const tcp::endpoint& address, const std::vector<Callbacks>& callbacks,
-                           base::Random random)
-    : callbacks_(callbacks),
-      protocol_(address.protocol()),
-      table_(connection_limits(callbacks.size()), random,
-             [this](ConnectionTable::Id id) { thread(id.thread).drop(id.number); }),
-      threads_(make_threads(address.address().is_loopback())),
-      acceptor_(thread(0).io()) {
-  if (const ErrorCode error = open_socket(acceptor_, protocol_)) {
-    throw boost::system::system_error{error};
-  }
-  acceptor_.set_option(net::socket_base::reuse_address{true});
-  acceptor_.bind(address);
-  acceptor_.listen();
-}
-
-HttpServer::Server::Threads HttpServer::Server::make_threads(bool is_loopback) {
-  Threads threads;
-  for (const Callbacks& own : callbacks_) {
-    threads.push_back(std::make_unique<HttpThread>(table_, HttpResponder{own, is_loopback}));
-  }
-  return threads;
-}
-
-void HttpServer::Server::start() {
-  try {
-    for (std::size_t number = 0; number < threads_.size(); ++number) {
-      thread(number).start(fmt::format("http-{}", number));
-    }
-  } catch (const std::system_error&) {
-    std::ranges::for_each(threads_, &HttpThread::stop);
-    throw;
-  }
-  is_running_ = true;
-  accept_after({});
-}
-
-/// 1. Close the port. 2. End the streams. 3. Wait for the open requests. 4. Join the threads. None
-/// ends before that, because a request on one thread may wait for work on another.
-void HttpServer::Server::stop() {
-  if (!std::exchange(is_running_, false)) {
-    return;
-  }
-  await(thread(0), [this] { close_port(); });
-  table_.await_first_requests(answer_time_at_stop);
-  drain(answer_time_at_stop);
-  // An open request may have become a stream meanwhile. Without a last event it would seem whole.
-  drain(last_event_time_at_stop);
-  std::ranges::for_each(threads_, &HttpThread::stop);
-}
-
-/// A proxy that has sent a request cannot know that it has not run, if its connection is reset. So
-/// each connection that the system has accepted is served (G12).
-void HttpServer::Server::close_port() {
-  const int listener = acceptor_.native_handle();
-  ignore_new_connections(listener);
-  ::poll(nullptr, 0, handshake_time_at_stop.count());
-  for (std::size_t count = 0; count < connections_max; ++count) {
-    const int descriptor = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
-    if (descriptor >= 0) {
-      const ConnectionTable::Handle handle = table_.add().handle;
-      thread(handle.id.thread).serve(descriptor, protocol_, handle);
-    } else if (errno != ECONNABORTED) {
-      break;
-    }
-  }
-  ErrorCode ignored;
-  acceptor_.close(ignored);
-}
-
-void HttpServer::Server::drain(base::Duration time) {
-  for (std::size_t number = 0; number < threads_.size(); ++number) {
-    thread(number).begin_drain(callbacks_[number].last_event);
-  }
-  for (const auto& each : threads_) {
-    await(*each, [] {});  // so that a thread that is behind also gets the whole time
-  }
-  table_.drain(time);
-}
-
-void HttpServer::Server::await(HttpThread& thread, std::function<void()> work) {
-  const auto task = std::make_shared<std::packaged_task<void()>>(std::move(work));
-  const std::future<void> done = task->get_future();
-  thread.run_after({}, [task] { (*task)(); });
-  done.wait();
-}
-
-void HttpServer::Server::accept_after(base::Duration delay) {
-  thread(0).run_after(delay, [this] { accept(); });
-}
-
-void HttpServer::Server::accept() {
-  if (!acceptor_.is_open()) {
-    return;
-  }
-  for (int count = 0; count < accepts_a_round; ++count) {
-    const int descriptor = ::accept4(acceptor_.native_handle(), nullptr, nullptr, SOCK_CLOEXEC);
-    if (descriptor < 0 && (errno == EAGAIN || errno == ECONNABORTED)) {
-      break;
-    }
-    if (descriptor < 0) {
-      accept_after(std::chrono::seconds{1});  // there may be free descriptors by then
-      return;
-    }
-    const ConnectionTable::Added added = table_.add();
-    thread(added.handle.id.thread).serve(descriptor, protocol_, added.handle);
-    if (added.awaited_thread) {
-      // Otherwise the descriptors of evicted connections would pile up behind a slow thread.
-      thread(*added.awaited_thread).run_after({}, [this] { accept_after({}); });
-      return;
-    }
-  }
-  acceptor_.async_wait(tcp::acceptor::wait_read, [this](ErrorCode) { accept(); });
-}
 
 std::size_t HttpServer::threads_for(std::size_t cores) {
   return std::clamp<std::size_t>(cores / 2, 1, 16);
