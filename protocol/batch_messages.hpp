@@ -33,11 +33,6 @@ inline void move_messages(SubmitBatch& source, SubmitBatch& part) {
   part.char_spans = std::exchange(source.char_spans, {});
 }
 
-inline void clear_messages(SubmitBatch& part) {
-  SubmitBatch dropped;
-  move_messages(part, dropped);
-}
-
 [[nodiscard]] inline base::CompactValue message_at(const SubmitBatch& part, std::size_t at) {
   base::CompactValue message{part.messages[at]};
   if (at < part.whole_floats.size()) {

@@ -45,6 +45,11 @@ inline constexpr std::size_t schedule_name_bytes_max = 200;
 inline constexpr std::size_t schedule_bytes_max = std::size_t{512} << 10U;
 inline constexpr base::Duration schedule_retention_default = std::chrono::days{7};
 
+/// Whether a batch or a schedule has this name. The body of a message to it names its pool.
+[[nodiscard]] inline bool is_batch_or_schedule(std::string_view name) {
+  return name.starts_with(batch_prefix) || name.starts_with(schedule_prefix);
+}
+
 struct NodeFailures {
   std::string node{};  ///< see JobAttempt. Empty: unknown, or all further ones
   std::uint64_t count = 0;

@@ -26,6 +26,12 @@ namespace control {
 
 inline constexpr const char* actor_name = "system/control";
 
+/// Whether `type` is the id of one of these messages.
+template <class... Messages>
+[[nodiscard]] bool is_one_of(std::uint32_t type) {
+  return ((base::fnv1a(Messages::troupe_message_name()) == type) || ...);
+}
+
 /// Something that keeps a node from doing all its work. docs/metrics.md lists the codes.
 struct Condition {
   std::string code;

@@ -15,6 +15,7 @@
 
 namespace troupe::node {
 
+using control::is_one_of;
 using transport::Role;
 
 namespace {
@@ -22,11 +23,6 @@ namespace {
 template <class... Messages>
 void add(std::vector<Permission>& table, Role role) {
   (table.push_back({Messages::troupe_message_name(), role}), ...);
-}
-
-template <class... Messages>
-bool is_one_of(std::uint32_t type) {
-  return ((base::fnv1a(Messages::troupe_message_name()) == type) || ...);
 }
 
 /// The first fields of a message to a batch or a schedule.
@@ -39,8 +35,8 @@ struct BatchReceiver {
 Role least_role(std::string_view name, std::uint32_t type) {
   using namespace control;
   if (name.starts_with(batch_prefix)) {
-    return is_one_of<SubmitBatch, ShowBatch, ReadBatch, CancelBatch, RetryBatch, PauseBatch, ShowJob,
-                     SteerJob, PlanBatch, ReadBatchInOrder, AcceptBatch>(type)
+    return is_one_of<SubmitBatch, ShowBatch, ReadBatch, CancelBatch, RetryBatch, PauseBatch,
+                     ShowJob, SteerJob, PlanBatch, ReadBatchInOrder, AcceptBatch>(type)
                ? Role::operate
                : Role::member;
   }
@@ -79,7 +75,7 @@ bool has_pattern_for(const std::vector<std::string>& patterns, std::string_view 
 template <class Message>
 bool has_pattern_for_topic(const transport::PeerInfo& client, std::uint32_t type,
                            base::ByteView body) {
-  if (type != base::fnv1a(Message::troupe_message_name())) {
+  if (!is_one_of<Message>(type)) {
     return false;
   }
   const auto message = base::from_wire<Message>(body);
@@ -99,11 +95,10 @@ std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client
                                                std::string_view name, std::uint32_t type,
                                                base::ByteView body) {
   // A pattern such as *:Read must not open the batches of all pools.
-  const bool names_pool =
-      name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix);
+  const bool names_pool = control::is_batch_or_schedule(name);
   if (client.patterns.empty() ||
       (names_pool ? has_pattern_for_batch(client, type, body)
-                                               : has_pattern_for(client.patterns, name, type)) ||
+                  : has_pattern_for(client.patterns, name, type)) ||
       (name == control::actor_name &&
        (has_pattern_for_topic<control::Listen>(client, type, body) ||
         (is_one_of<control::ReadOutput>(type) && has_pattern_for_batch(client, type, body)) ||
@@ -131,13 +126,14 @@ bool is_for_own_work(const LimitedRequest& request) {
 
 bool may_be_for_own_work(std::string_view name, std::uint32_t type) {
   using namespace control;
-  return name == actor_name && is_one_of<ShowWork, ReadOutput, RetryWork, CancelWork, ReadStream>(type);
+  return name == actor_name &&
+         is_one_of<ShowWork, ReadOutput, RetryWork, CancelWork, ReadStream>(type);
 }
 
 std::optional<std::string> refusal_for_worker(const transport::PeerInfo& client,
                                               std::string_view name, std::uint32_t type,
                                               base::ByteView body) {
-  if (name == control::actor_name && type == base::fnv1a(control::Work::troupe_message_name())) {
+  if (name == control::actor_name && is_one_of<control::Work>(type)) {
     const auto work = base::from_wire<control::Work>(body);
     if (work.ok() && std::ranges::any_of(client.patterns, [&](std::string_view names) {
           return matches(names, work->name);
@@ -186,18 +182,16 @@ std::optional<std::string> refusal_for(const transport::PeerInfo& client, std::s
   if (client.role >= least) {
     return least == Role::observe ? std::nullopt : refusal_by_patterns(client, name, type, body);
   }
-  const bool is_work =
-      least == Role::admin && type == base::fnv1a(control::Work::troupe_message_name());
+  const bool is_work = least == Role::admin && is_one_of<control::Work>(type);
   return "this needs a key with the role " + std::string{transport::to_string(least)} +
-         (is_work ? " or work" : "") +
-         "; yours has the role " + std::string{transport::to_string(client.role)};
+         (is_work ? " or work" : "") + "; yours has the role " +
+         std::string{transport::to_string(client.role)};
 }
 
 std::optional<std::string> refusal_before_body(const transport::PeerInfo& client,
                                                std::string_view name, std::uint32_t type) {
   const bool body_decides =
-      name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix) ||
-      may_be_for_own_work(name, type) ||
+      control::is_batch_or_schedule(name) || may_be_for_own_work(name, type) ||
       (name == control::actor_name && is_one_of<control::Listen, control::Publish>(type));
   return body_decides && client.role != Role::work
              ? refusal_for({.is_client = true, .role = client.role}, name, type)

@@ -1,24 +1,16 @@
 #include "clients/cpp/carried_trace.hpp"
 
 #include "protocol/batch_protocol.hpp"
+#include "protocol/control_protocol.hpp"
 #include "protocol/watch_protocol.hpp"
 
 namespace troupe::clients {
-
-namespace {
-
-template <class... Messages>
-bool is_type_among(std::uint32_t type) {
-  return ((type == base::fnv1a(Messages::troupe_message_name())) || ...);
-}
-
-}  // namespace
 
 void carry_trace(const base::TraceContext& trace, Request& request) {
   using namespace node::control;
   if (trace && !request.trace &&
       (!request.target.starts_with("system/") ||
-       is_type_among<SubmitBatch, PlanBatch, Publish, SetSchedule, RunSchedule>(request.type))) {
+       is_one_of<SubmitBatch, PlanBatch, Publish, SetSchedule, RunSchedule>(request.type))) {
     request.trace = trace;
   }
 }

@@ -62,11 +62,9 @@ bool is_for_another_node(const Request& request, const Answer& answer) {
 
 /// A node answers these also while it is out of its cluster, and their askers want to know that.
 bool asks_about_node(const SharedCall& call) {
-  const Request& request = call->request;
-  return request.target == node::control::actor_name &&
-         (request.type == base::fnv1a(node::control::Health::troupe_message_name()) ||
-          request.type == base::fnv1a(node::control::Status::troupe_message_name()) ||
-          request.type == base::fnv1a(node::control::NodeStats::troupe_message_name()));
+  using namespace node::control;
+  return call->request.target == actor_name &&
+         is_one_of<Health, Status, NodeStats>(call->request.type);
 }
 
 template <class Question>

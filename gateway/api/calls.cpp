@@ -46,10 +46,6 @@ base::Result<base::Bytes, AskError> answer_of(const actors::Envelope& reply) {
 
 }  // namespace
 
-bool is_batch_or_schedule(std::string_view name) {
-  return name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix);
-}
-
 /// Collects answers from any thread, and wakes the HTTP thread once for all of them.
 class Calls::Inbox {
  public:
@@ -207,7 +203,7 @@ void Calls::finish(std::uint64_t number, Answer answer) {
     return;
   }
   const Problem problem =
-      problem_of(error, name == control::actor_name || is_batch_or_schedule(name));
+      problem_of(error, name == control::actor_name || control::is_batch_or_schedule(name));
   open_.extract(number).mapped().take(problem);
 }
 

@@ -40,9 +40,6 @@ struct Call {
   std::string key{};  ///< the name of the client's key, for the log of an administrative message
 };
 
-/// Whether a batch or a schedule has this name. The body of a message to it names its pool.
-[[nodiscard]] bool is_batch_or_schedule(std::string_view name);
-
 /// Asks actors, as a client's connection does, and brings their answers to the HTTP thread. Repeats
 /// a call whose node was lost, if that is safe. A node that leaves waits for the open ones.
 ///

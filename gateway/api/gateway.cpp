@@ -349,7 +349,7 @@ void Gateway::call(Request&& request, MessageBody body) {
                .may_repeat = body.may_repeat,
                .traceparent = std::string{request.http->header("traceparent")},
                .client = request.http};
-  if (message.name == control::actor_name || is_batch_or_schedule(message.name)) {
+  if (message.name == control::actor_name || control::is_batch_or_schedule(message.name)) {
     const auto allowed = logged(check_message(request, message), request);
     if (!allowed.ok()) {
       request.answer(allowed.error());

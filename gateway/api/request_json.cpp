@@ -307,7 +307,6 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
   }
   std::list<base::Bytes> parts;
   std::size_t bytes = 0;
-  part.is_last = false;
   for (std::size_t at = 0; at < batch.messages.size(); ++at) {
     auto job = encode_job(pool, part.message, batch.messages[at], at);
     if (!job.ok()) {
@@ -316,14 +315,13 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
     base::CompactValue& value = *job;
     if (part.messages.size() == control::batch_part_messages ||
         (!part.messages.empty() && bytes + value.full_bytes() > control::batch_part_bytes)) {
-      parts.push_back(base::to_wire(part));
-      control::clear_messages(part);
+      part.is_last = false;
+      parts.push_back(base::to_wire(std::exchange(part, batch.terms)));
       bytes = 0;
     }
     bytes += value.full_bytes();
     control::add_to_part(part, std::move(value));
   }
-  part.is_last = batch.terms.is_last;
   return PostedParts{std::move(parts), std::move(part)};
 }
 
