@@ -14,6 +14,17 @@ SignalMask SignalMask::of_this_thread() {
   return mask;
 }
 
+SignalMask SignalMask::all_but_faults() {
+  sigset_t blocked{};
+  sigfillset(&blocked);
+  for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP}) {
+    sigdelset(&blocked, fault);
+  }
+  SignalMask mask;
+  std::memcpy(mask.blocked_.data(), &blocked, sizeof blocked_);
+  return mask;
+}
+
 void SignalMask::apply_during(const std::function<void()>& function) const {
   sigset_t blocked{};
   std::memcpy(&blocked, blocked_.data(), sizeof blocked_);

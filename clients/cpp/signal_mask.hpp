@@ -13,6 +13,7 @@ namespace troupe::clients {
 class SignalMask {
  public:
   [[nodiscard]] static SignalMask of_this_thread();
+  [[nodiscard]] static SignalMask all_but_faults();
 
   /// This thread has the mask until the function returns or throws.
   void apply_during(const std::function<void()>& function) const;
