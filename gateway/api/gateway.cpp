@@ -11,7 +11,7 @@
 #include "gateway/api/pages.hpp"
 #include "gateway/api/request.hpp"
 #include "gateway/api/request_json.hpp"
-#include "gateway/api/route_table.hpp"
+#include "gateway/api/route.hpp"
 #include "protocol/permissions.hpp"
 #include "protocol/watch_protocol.hpp"
 

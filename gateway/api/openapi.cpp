@@ -14,7 +14,6 @@
 #include "gateway/api/message_body.hpp"
 #include "gateway/api/request_json.hpp"
 #include "gateway/api/route.hpp"
-#include "gateway/api/route_table.hpp"
 
 namespace troupe::node::gateway {
 

@@ -14,7 +14,6 @@
 #include "base/text/percent_encoding.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
-#include "gateway/api/route_table.hpp"
 #include "protocol/batch_protocol.hpp"
 
 namespace troupe::node::gateway {

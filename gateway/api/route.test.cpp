@@ -4,8 +4,6 @@
 
 #include <string>
 
-#include "gateway/api/route_table.hpp"
-
 namespace troupe::node::gateway {
 namespace {
 

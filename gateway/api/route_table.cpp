@@ -1,8 +1,9 @@
-#include "gateway/api/route_table.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
+
+#include "gateway/api/route.hpp"
 
 namespace troupe::node::gateway {
 
