@@ -38,9 +38,7 @@ Checked<control::EndedJobs> read_ended_pages(control::ListEndedJobs request, std
   Output& output = context.output;
   const Format format = output.options().format;
   const bool has_lines = format == Format::name || format == Format::jsonl;
-  const WorkAsking work{context};
   const std::string& state = request.filter.state;
-  request.wait_ms = work.wait_ms;
   request.with_totals = !has_lines && request.after.empty() && (state.empty() || state == "failed");
   control::EndedJobs all;
   std::uint64_t count = 0;
@@ -54,7 +52,7 @@ Checked<control::EndedJobs> read_ended_pages(control::ListEndedJobs request, std
       }
       bar.show(count, "jobs");
     }
-    auto page = ask_control(work.asking, request);
+    auto page = ask_work(context, request);
     if (has_bar) {
       bar.clear();
     }

@@ -126,7 +126,7 @@ Problem problem_of_unknown_pool(const PoolCommand& command, const control::PoolR
 }
 
 Done steer_pool(const PoolCommand& command, const control::SteerPool& change, Context& context) {
-  const auto result = ask_control(WorkAsking{context}.asking, change);
+  const auto result = ask_work(context, change);
   if (!result.ok()) {
     return result.error();
   }

@@ -61,7 +61,7 @@ Done steer_failed_jobs(const WorkCommand& command, const control::WorkFilter& fi
   ProgressBar bar{output.terminal(), context.clock};
   control::FailedJobsSteered done;
   do {
-    auto step = ask_control(WorkAsking{context}.asking, *change);
+    auto step = ask_work(context, *change);
     if (!step.ok()) {
       bar.clear();
       if (!change->after.empty()) {
@@ -102,7 +102,7 @@ Done list_blocked_batches(const WorkCommand& command, const control::WorkFilter&
   do {
     request.limit = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(limit - values.size(), control::work_rows_max));
-    const auto page = ask_control(WorkAsking{context}.asking, request);
+    const auto page = ask_work(context, request);
     if (!page.ok()) {
       return page.error();
     }

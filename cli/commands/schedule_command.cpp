@@ -112,12 +112,11 @@ Value::Object checked_schedule_fields(const control::ScheduleStatus& status,
 }
 
 Done list_schedules(const std::string& prefix, Context& context) {
-  const WorkAsking work{context};
   control::ListSchedules request{.prefix = prefix};
   request.checked_runs = context.output.options().format == Format::name ? 0 : 1;
   control::ScheduleList all;
   do {
-    auto page = ask_control(work.asking, request);
+    auto page = ask_work(context, request);
     if (!page.ok()) {
       return page.error();
     }
@@ -160,9 +159,8 @@ Done show_schedule(BatchAsker& schedule, const control::ScheduleStatus& status, 
   }
   Output& output = context.output;
   const auto all_runs = static_cast<std::uint32_t>(status.runs.size() + 1);
-  const auto list = ask_control(
-      WorkAsking{context}.asking,
-      control::ListSchedules{.prefix = status.name, .limit = 1, .checked_runs = all_runs});
+  const auto list = ask_work(
+      context, control::ListSchedules{.prefix = status.name, .limit = 1, .checked_runs = all_runs});
   const control::ScheduleCheck check = check_in(list.value_or({}), status.name);
   Report report = schedule_details_report(status, check, messages, context.clock.wall_now());
   Value::Object fields = checked_schedule_fields(status, check);

@@ -215,11 +215,10 @@ std::string schedule_next_text(const control::ScheduleStatus& schedule, base::Wa
 
 std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filter,
                                                  const Context& context) {
-  const WorkAsking work{context};
   std::vector<std::string> lines;
   control::ListSchedules request{.checked_runs = 1};
   for (std::size_t pages = 0; pages < schedule_pages_in_overview; ++pages) {
-    const auto page = ask_control(work.asking, request).value_or({});
+    const auto page = ask_work(context, request).value_or({});
     for (const control::ScheduleStatus& schedule : page.schedules) {
       const control::ScheduleCheck check = check_in(page, schedule.name);
       if (check.trouble.empty() ||

@@ -155,12 +155,10 @@ std::string advice_for_receiver(const std::string& name, const Context& context)
 
 std::vector<std::string> ids_without_match(const control::WorkFilter& filter,
                                            const Context& context) {
-  const WorkAsking work{context};
-  control::ListWork request{
-      .filter = filter, .limit = control::work_rows_max, .wait_ms = work.wait_ms};
+  control::ListWork request{.filter = filter, .limit = control::work_rows_max};
   std::set<std::string> found;
   for (bool has_more = true; has_more; has_more = !request.after.empty()) {
-    const auto page = ask_control(work.asking, request);
+    const auto page = ask_work(context, request);
     if (!page.ok() || !page->unanswered.empty() || !page->unknown.empty()) {
       return {};
     }

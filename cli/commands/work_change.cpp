@@ -69,21 +69,15 @@ std::string change_sentence(const WorkCommand& command, const control::WorkChang
 Checked<control::WorkChanged> send_change(const WorkCommand& command,
                                           const control::WorkFilter& filter,
                                           const Context& context) {
-  const WorkAsking work{context};
   // With a filter, `all` would ask for whole batches.
   const bool all = filter == control::WorkFilter{};
   if (command.what == WorkVerb::cancel) {
-    return ask_control(work.asking,
-                       control::CancelWork{filter, all, command.is_dry_run, work.wait_ms});
+    return ask_work(context, control::CancelWork{filter, all, command.is_dry_run});
   }
-  return ask_control(work.asking, control::RetryWork{filter, all, command.is_dry_run, work.wait_ms,
-                                                     command.what == WorkVerb::run});
-}
-
-Checked<control::WorkChanged> cancel_whole_batches(const control::WorkFilter& batches,
-                                                   bool is_dry_run, const Context& context) {
-  const WorkAsking work{context};
-  return ask_control(work.asking, control::CancelWork{batches, true, is_dry_run, work.wait_ms});
+  return ask_work(context, control::RetryWork{.filter = filter,
+                                              .all = all,
+                                              .is_dry_run = command.is_dry_run,
+                                              .runs_now = command.what == WorkVerb::run});
 }
 
 void print_change(const WorkCommand& command, const control::WorkChanged& result, Output& output) {
@@ -126,7 +120,8 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
 }  // namespace
 
 Checked<void> announce_later_stages(const control::WorkFilter& batches, const Context& context) {
-  const auto plan = cancel_whole_batches(batches, true, context);
+  const auto plan =
+      ask_work(context, control::CancelWork{.filter = batches, .all = true, .is_dry_run = true});
   if (!plan.ok()) {
     return plan.error();
   }
@@ -149,9 +144,10 @@ Checked<void> announce_later_stages(const control::WorkFilter& batches, const Co
 
 Done cancel_by_prefix(const WorkCommand& command, Context& context) {
   const control::WorkFilter batches{.sender = control::batch_prefix + command.prefix};
+  const control::CancelWork cancel{
+      .filter = batches, .all = true, .is_dry_run = command.is_dry_run};
   const auto named = announce_later_stages(batches, context);
-  const auto result =
-      named.ok() ? cancel_whole_batches(batches, command.is_dry_run, context) : named.error();
+  const auto result = named.ok() ? ask_work(context, cancel) : named.error();
   if (!result.ok()) {
     return result.error();
   }

@@ -122,12 +122,15 @@ std::optional<base::WallTime> parse_wall_time(const std::string& text) {
   return base::parse_time(std::string{text}.insert(minutes_end, ":00"));
 }
 
-WorkAsking::WorkAsking(const Context& context) : asking(context.asking()) {
-  if (context.settings.timeout_given) {
-    wait_ms = static_cast<std::uint32_t>(asking.timeout * 2 / 3 / std::chrono::milliseconds{1});
-  } else {
-    asking.timeout = work_timeout;
-  }
+Asking work_asking(const Context& context) {
+  Asking asking = context.asking();
+  asking.timeout = context.settings.timeout_given ? asking.timeout : work_timeout;
+  return asking;
+}
+
+std::uint32_t work_wait_ms(const Context& context) {
+  const auto ms = context.settings.timeout * 2 / 3 / std::chrono::milliseconds{1};
+  return context.settings.timeout_given ? static_cast<std::uint32_t>(ms) : 0;
 }
 
 Checked<control::WorkFilter> work_filter_of(const WorkCommand& command, base::WallTime now) {

@@ -42,13 +42,19 @@ inline constexpr std::uint64_t work_rows_in_table = 20;
 [[nodiscard]] Done change_work(const WorkCommand& command, const control::WorkFilter& filter,
                                Context& context);
 
+/// With more time than other commands have, unless --timeout is given.
+[[nodiscard]] Asking work_asking(const Context& context);
 /// The node has to give up before this program does, or a partial answer would be lost.
-struct WorkAsking {
-  explicit WorkAsking(const Context& context);
+[[nodiscard]] std::uint32_t work_wait_ms(const Context& context);
 
-  Asking asking;
-  std::uint32_t wait_ms = 0;
-};
+/// Asks the control service with these two times.
+template <class Message>
+[[nodiscard]] Checked<typename Message::Reply> ask_work(const Context& context, Message message) {
+  if constexpr (requires { message.wait_ms; }) {
+    message.wait_ms = work_wait_ms(context);
+  }
+  return ask_control(work_asking(context), message);
+}
 
 /// The time may lack its zone, which is then UTC, its seconds, or its time of day.
 [[nodiscard]] std::optional<base::WallTime> parse_wall_time(const std::string& text);

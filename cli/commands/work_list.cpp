@@ -73,8 +73,7 @@ Checked<control::WorkPage> page_without_rows(const Checked<base::Bytes>& body) {
 Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t limit,
                                       Context& context) {
   const Format format = context.output.options().format;
-  const WorkAsking work{context};
-  request.wait_ms = work.wait_ms;
+  request.wait_ms = work_wait_ms(context);
   request.with_totals = format != Format::name && format != Format::jsonl;
   control::WorkPage all;
   std::vector<control::WorkRow> rows;
@@ -83,7 +82,7 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
   for (bool is_first = true; is_first || (!all.next.empty() && count < limit); is_first = false) {
     request.limit =
         static_cast<std::uint32_t>(std::min<std::uint64_t>(limit - count, control::work_rows_max));
-    auto body = ask_control_body(work.asking, request);
+    auto body = ask_control_body(work_asking(context), request);
     auto page =
         format == Format::jsonl ? page_without_rows(body) : reply_in<control::WorkPage>(body);
     if (!page.ok()) {
@@ -138,20 +137,19 @@ WorkSurroundings surroundings_of(const control::ListWork& request,
       options.format == Format::jsonl) {
     return {};
   }
-  const WorkAsking work{context};
-  ListedBatches batches = list_batches(
-      filter, work.asking, options.has_tables() ? BatchChoice::overview : BatchChoice::all);
+  ListedBatches batches =
+      list_batches(filter, work_asking(context),
+                   options.has_tables() ? BatchChoice::overview : BatchChoice::all);
   if (!batches.unknown.empty()) {
     unknown.push_back(batches.unknown);
   }
   control::ListEndedJobs failed_ones{
       .filter = filter,
       .limit = filter.batch.empty() ? 1 : static_cast<std::uint32_t>(work_rows_in_table),
-      .with_totals = true,
-      .wait_ms = work.wait_ms};
+      .with_totals = true};
   failed_ones.filter.kind.clear();
   failed_ones.filter.state = "failed";
-  auto failed = ask_control(work.asking, failed_ones);
+  auto failed = ask_work(context, failed_ones);
   if (!failed.ok()) {
     // The list of open work is complete for a key that may not read the history.
     if (const ExitCode code = failed.error().code;
@@ -286,11 +284,10 @@ Checked<std::string> cursor_behind(const std::string& after, const Context& cont
   if (slash == std::string::npos || !has_batch(after.substr(0, slash), context)) {
     return after;
   }
-  const WorkAsking work{context};
-  control::ListWork request{.limit = control::work_rows_max, .wait_ms = work.wait_ms};
+  control::ListWork request{.limit = control::work_rows_max};
   request.filter.batch = after.substr(0, slash);
   do {
-    const auto page = ask_control(work.asking, request);
+    const auto page = ask_work(context, request);
     if (!page.ok()) {
       return page.error();
     }

@@ -66,7 +66,7 @@ class JobOutputPrinter {
 }  // namespace
 
 Done print_job_output(const WorkCommand& command, Context& context) {
-  const Asking asking = WorkAsking{context}.asking;
+  const Asking asking = work_asking(context);
   control::ReadOutput request{.id = command.filter.ids.front()};
   auto read = ask_control(asking, request);
   if (!read.ok()) {

@@ -97,7 +97,7 @@ Value work_details_value(const control::WorkDetails& details, const std::string&
 }  // namespace
 
 Done show_work(const std::string& id, Context& context) {
-  const Asking asking = WorkAsking{context}.asking;
+  const Asking asking = work_asking(context);
   auto details = ask_control(asking, control::ShowWork{id});
   const bool is_outline = !details.ok() && details.error().code == ExitCode::not_allowed;
   if (is_outline) {
