@@ -295,11 +295,11 @@ class Parser {
         ->check(CLI::IsMember({"json", "csv", "tsv", "lines", "nul"}).description(""))
         ->type_name("FORM");
     option("--input-field", "TEXT", input.field,
-                     "For lines and nul: the field that each entry fills, such as file or n:int")
+           "For lines and nul: the field that each entry fills, such as file or n:int")
         ->needs(lines)
         ->option_text("FIELD");
     option("--input-encoding", "TEXT", input.encoding,
-                     "Of an input without a byte order mark, such as windows-1250 (UTF-8)")
+           "Of an input without a byte order mark, such as windows-1250 (UTF-8)")
         ->needs(lines)
         ->option_text("ENCODING");
     number("--skip-lines", "COUNT", input.skipped_lines,
@@ -320,7 +320,7 @@ class Parser {
           ->excludes(lines);
     }
     option("--name-from", "TEXT", command.name_from,
-                     "Append this field of each line to NAME, a prefix such as account/")
+           "Append this field of each line to NAME, a prefix such as account/")
         ->needs(lines)
         ->option_text("FIELD");
     const char* const about_window = wants_reply

@@ -31,7 +31,8 @@ Request client_request_of(Request request, const base::TraceContext& job_trace) 
 
 template <class... Messages>
 bool is_control_request(const Request& request) {
-  return request.target == node::control::actor_name && node::control::is_one_of<Messages...>(request.type);
+  return request.target == node::control::actor_name &&
+         node::control::is_one_of<Messages...>(request.type);
 }
 
 /// Commands ask these before their own messages. They change nothing, and any node can answer.

@@ -13,7 +13,6 @@
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
-#include "cli/payload/wire_json.hpp"
 
 namespace troupe::cli {
 

@@ -67,7 +67,6 @@ ExitCode report_unknown(const std::vector<std::string>& sentences, Output& outpu
 [[nodiscard]] base::TraceContext new_trace(const base::Clock& clock);
 void print_trace(const std::string& trace, Context& context);
 
-
 /// "the pool renderers was paused 5m00s ago, and runs at most 4 jobs at a time"
 [[nodiscard]] std::string pool_rule_text(const control::PoolRule& rule, base::WallTime now);
 /// Adds those rules to the remarks of the report, and as `rules` to its value if that is an object.

@@ -49,7 +49,8 @@ template <class Reply>
 template <class Message>
 [[nodiscard]] Checked<base::Bytes> ask_control_body(
     const Asking& asking, const Message& message, const std::string& target = control::actor_name) {
-  const Request request = clients::request_of(target, message, asking.timeout, clients::Repeat::never);
+  const Request request =
+      clients::request_of(target, message, asking.timeout, clients::Repeat::never);
   return body_of(asking.cluster.request(request), target, asking.servers);
 }
 

@@ -4,16 +4,12 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "base/text/characters.hpp"
 #include "cli/commands/batch_commands.hpp"
-#include "cli/commands/history_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_advice.hpp"
-#include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/context.hpp"
 #include "cli/payload/wire_json.hpp"

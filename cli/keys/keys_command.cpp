@@ -20,6 +20,8 @@ namespace {
 using transport::AllowedKey;
 using transport::AllowList;
 using transport::KeyFolder;
+using transport::KeyPair;
+using transport::Role;
 using transport::Rotation;
 
 std::string command_for(const std::string& step) {
@@ -74,9 +76,6 @@ std::string what_follows(const std::string& step) {
   }
   return "give allow to all nodes and cluster.pub to all clients, and remove their rotation.pub";
 }
-
-
-
 
 /// For an error of a KeyFolder.
 Problem problem_of_keys(const base::Error& error) {
@@ -140,13 +139,6 @@ Done rotate_cluster_key(const KeysCommand& command, const KeyFolder& folder,
   output.note(what_follows(step));
   return ExitCode::done;
 }
-
-
-using transport::AllowedKey;
-using transport::AllowList;
-using transport::KeyFolder;
-using transport::KeyPair;
-using transport::Role;
 
 /// The name in the allow-list. All nodes share the key of the cluster.
 std::string listed_name(const std::string& name) {

@@ -59,9 +59,7 @@ class Session {
  private:
   struct Lent final : Cluster {
     explicit Lent(FakeCluster& lent) : cluster(lent) {}
-    clients::Answer request(const Request& request) override {
-      return cluster.request(request);
-    }
+    clients::Answer request(const Request& request) override { return cluster.request(request); }
     std::vector<clients::Answer> request_all(std::span<const Request> requests) override {
       cluster.requests_at_once_max = std::max(cluster.requests_at_once_max, requests.size());
       return cluster.request_all(requests);
