@@ -12,26 +12,7 @@ namespace {
 /// Leaves the store to the saves while a backlog expires.
 constexpr base::Duration expiry_page_pause = std::chrono::milliseconds{10};
 
-base::Result<std::vector<base::ExpiredState>> without_fields(
-    const base::Result<std::vector<base::StateStore::Due>>& page) {
-  if (!page.ok()) {
-    return page.error();
-  }
-  std::vector<base::ExpiredState> all;
-  for (const base::StateStore::Due& due : page.value()) {
-    all.push_back({due});
-  }
-  return all;
-}
-
 }  // namespace
-
-template <class Take>
-auto Expirer::posted(Take take) const {
-  return [post = post_, take = std::move(take)](auto answer) {
-    post([take, kept = std::move(answer)] { take(kept); });
-  };
-}
 
 void Expirer::expect(base::WallTime time) {
   const base::WallTime now = clock_.wall_now();
@@ -55,48 +36,91 @@ Expirer::Figures Expirer::figures() const {
 }
 
 void Expirer::sweep_from(base::WallTime time) {
-  if (std::exchange(is_passing_, true)) {
-    next_pass_from_ = std::min(time, next_pass_from_.value_or(time));
-    return;
-  }
-  query_.slots = host_.batch_slots();
-  query_.after = {base::ExpiryList::due(time)};
-  query_.until = base::ExpiryList::due(clock_.wall_now());
-  read_page();
-}
-
-void Expirer::read_page() {
-  base::StateStore* const store = query_.slots.any() ? host_.open_store() : nullptr;
-  if (store == nullptr) {
-    stands_at_.reset();
-    end_pass();
-  } else if (has_woken_ && host_.is_backed_up()) {
-    host_.call_after(expiry_page_pause, [this] { read_page(); });
-  } else if (auto* const expiring = dynamic_cast<base::ExpiryStore*>(store)) {
-    expiring->list_expired(query_, posted([this](const auto& page) { on_page(page); }));
-  } else {
-    store->list_due(query_, posted([this](const auto& page) { on_page(without_fields(page)); }));
+  next_pass_from_ = std::min(time, next_pass_from_.value_or(time));
+  if (!std::exchange(is_passing_, true)) {
+    tasks_.spawn(run_passes());
   }
 }
 
-void Expirer::on_page(const base::Result<Page>& page) {
-  if (!page.ok()) {
-    fail(page.error());
-    return;
+Task<> Expirer::run_passes() {
+  while (next_pass_from_) {
+    const base::WallTime from = *next_pass_from_;
+    next_pass_from_.reset();
+    const base::Result<void> passed = co_await pass(from);
+    if (passed.ok()) {
+      stands_at_.reset();
+    } else {
+      // While none is known to wait, the store's own report is enough.
+      if (stands_at_ && !std::exchange(is_failing_, true)) {
+        base::log(base::LogLevel::warn, "store",
+                  "expired batches cannot be deleted, and the node will try again: {}",
+                  passed.error().text());
+      }
+      // A slow database or a full disk may still take a smaller request.
+      page_size_ = std::max<std::size_t>(page_size_ / 2, 1);
+    }
+    if (next_pass_from_) {
+      co_await tasks_.delay(expiry_page_pause);
+    }
   }
-  has_woken_ = false;
-  has_more_ = page->size() == query_.count_max;
-  if (!page->empty()) {
-    stands_at_ = base::ExpiryList::time_of(page->front().due.time);
-    query_.after = page->back().due;
+  is_passing_ = false;
+}
+
+Task<base::Result<void>> Expirer::pass(base::WallTime from) {
+  base::StateStore::DueQuery query{.slots = host_.batch_slots(),
+                                   .until = base::ExpiryList::due(clock_.wall_now()),
+                                   .after = {base::ExpiryList::due(from)}};
+  while (base::StateStore* const store = query.slots.any() ? host_.open_store() : nullptr) {
+    query.count_max = page_size_;
+    const base::Result<Page> page = co_await read(store, query);
+    if (!page.ok()) {
+      co_return page.error();
+    }
+    if (!page->empty()) {
+      stands_at_ = base::ExpiryList::time_of(page->front().due.time);
+      query.after = page->back().due;
+    }
+    const std::uint64_t woken_before = figures_.woken;
+    const base::Result<void> expired = co_await expire(*page);
+    if (!expired.ok()) {
+      co_return expired;
+    }
+    is_failing_ = false;
+    page_size_ = std::min(page_size_ + page_size_ / 4 + 1, page_size_max);
+    if (page->size() != query.count_max) {
+      break;
+    }
+    do {
+      co_await tasks_.delay(expiry_page_pause);
+    } while (figures_.woken > woken_before && host_.is_backed_up() && host_.open_store() != nullptr);
   }
+  co_return base::Result<void>{};
+}
+
+Task<base::Result<Expirer::Page>> Expirer::read(base::StateStore* store,
+                                                base::StateStore::DueQuery query) {
+  if (auto* const expiring = dynamic_cast<base::ExpiryStore*>(store)) {
+    co_return co_await tasks_.ask<Page>(&base::ExpiryStore::list_expired, expiring, query);
+  }
+  const auto due = co_await tasks_.ask<std::vector<base::StateStore::Due>>(&base::StateStore::list_due, store, query);
+  if (!due.ok()) {
+    co_return due.error();
+  }
+  Page without_fields;
+  for (const base::StateStore::Due& each : *due) {
+    without_fields.push_back({each});
+  }
+  co_return without_fields;
+}
+
+Task<base::Result<void>> Expirer::expire(const Page& page) {
   auto* const store = dynamic_cast<base::ExpiryStore*>(host_.open_store());
   // The fields decide, because a stored due time may be too early, and the clock may have gone
   // back.
   const base::WallTime now = clock_.wall_now();
   std::vector<base::StateRemoval> removals;
   bool has_marks = false;
-  for (const base::ExpiredState& each : page.value()) {
+  for (const base::ExpiredState& each : page) {
     // Actors start on this thread. So one that does not run now opens its state after the removal,
     // and one that has run since the read has changed the version, or nothing.
     const std::uint64_t epoch = host_.epoch_of_sleeper(each.due.name);
@@ -109,16 +133,9 @@ void Expirer::on_page(const base::Result<Page>& page) {
       wake(each.due.name);
     }
   }
-  if (removals.empty() || store == nullptr) {
-    end_page();
-  } else {
-    remove(*store, std::move(removals), has_marks);
-  }
-}
-
-void Expirer::remove(base::ExpiryStore& store, std::vector<base::StateRemoval> removals,
-                     bool has_marks) {
-  auto take = [this, removals, has_marks](const base::Result<std::size_t>& removed) {
+  if (!removals.empty() && store != nullptr) {
+    const auto removed =
+        co_await tasks_.ask<std::size_t>(&base::ExpiryStore::remove_unchanged, store, removals);
     if (has_marks) {
       host_.on_marks_removed();  // a request that has failed may have done its work too
     }
@@ -130,49 +147,10 @@ void Expirer::remove(base::ExpiryStore& store, std::vector<base::StateRemoval> r
         wake(each.due.name);
       }
     } else {
-      fail(removed.error());
-      return;
+      co_return removed.error();
     }
-    end_page();
-  };
-  store.remove_unchanged(std::move(removals), posted(std::move(take)));
-}
-
-void Expirer::wake(const std::string& name) {
-  if (host_.wake(name)) {
-    ++figures_.woken;
-    has_woken_ = true;
   }
-}
-
-void Expirer::end_page() {
-  is_failing_ = false;
-  query_.count_max = std::min(query_.count_max + query_.count_max / 4 + 1, page_size_max);
-  if (has_more_) {
-    host_.call_after(expiry_page_pause, [this] { read_page(); });
-  } else {
-    stands_at_.reset();
-    end_pass();
-  }
-}
-
-void Expirer::fail(const base::Error& error) {
-  // While none is known to wait, the store's own report is enough.
-  if (stands_at_ && !std::exchange(is_failing_, true)) {
-    base::log(base::LogLevel::warn, "store",
-              "expired batches cannot be deleted, and the node will try again: {}", error.text());
-  }
-  // A slow database or a full disk may still take a smaller request.
-  query_.count_max = std::max<std::size_t>(query_.count_max / 2, 1);
-  end_pass();
-}
-
-void Expirer::end_pass() {
-  is_passing_ = false;
-  has_woken_ = false;
-  if (const auto from = std::exchange(next_pass_from_, std::nullopt)) {
-    host_.call_after(expiry_page_pause, [this, time = *from] { sweep_from(time); });
-  }
+  co_return base::Result<void>{};
 }
 
 }  // namespace troupe::node

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/expiry_store.hpp"
+#include "node/loop/cluster_tasks.hpp"
 
 namespace troupe::node {
 
@@ -38,8 +39,6 @@ class Expirer {
     virtual void on_marks_removed() = 0;
     virtual void call_after(base::Duration delay, std::function<void()> function) = 0;
   };
-  /// Runs a function on the cluster thread, unless the node ends. It outlives the store.
-  using Post = std::function<void(std::function<void()>)>;
   /// Judges the fields of a batch at this time. Without it, all are woken.
   using MayDelete = std::function<bool(base::ByteView, base::WallTime)>;
   struct Figures {
@@ -53,8 +52,8 @@ class Expirer {
   /// A batch that expires so soon after its end does not wait for the next sweep().
   static constexpr base::Duration short_retention = std::chrono::minutes{1};
 
-  Expirer(Host& host, const base::Clock& clock, Post post, MayDelete may_delete)
-      : host_(host), clock_(clock), post_(std::move(post)), may_delete_(std::move(may_delete)) {}
+  Expirer(Host& host, const base::Clock& clock, ClusterTasks& tasks, MayDelete may_delete)
+      : host_(host), clock_(clock), tasks_(tasks), may_delete_(std::move(may_delete)) {}
 
   /// Begins a pass over all that have expired, after the present pass.
   void sweep() { sweep_from({}); }
@@ -66,29 +65,22 @@ class Expirer {
   using Page = std::vector<base::ExpiredState>;
 
   void sweep_from(base::WallTime time);
-  void read_page();
-  void on_page(const base::Result<Page>& page);
-  void remove(base::ExpiryStore& store, std::vector<base::StateRemoval> removals, bool has_marks);
-  void wake(const std::string& name);
-  void end_page();
-  void fail(const base::Error& error);
-  void end_pass();
-  /// Makes a callback for the store's thread.
-  template <class Take>
-  auto posted(Take take) const;
+  Task<> run_passes();
+  Task<base::Result<void>> pass(base::WallTime from);
+  Task<base::Result<Page>> read(base::StateStore* store, base::StateStore::DueQuery query);
+  Task<base::Result<void>> expire(const Page& page);
+  void wake(const std::string& name) { figures_.woken += host_.wake(name) ? 1 : 0; }
 
   Host& host_;
   const base::Clock& clock_;
-  const Post post_;
+  ClusterTasks& tasks_;
   const MayDelete may_delete_;
-  base::StateStore::DueQuery query_{.count_max = page_size_max};  ///< of the next page
+  std::size_t page_size_ = page_size_max;
   std::optional<base::WallTime> next_pass_from_;
   std::optional<base::WallTime> stands_at_;
   std::set<base::WallTime> expected_;  ///< whole seconds, each with a timer
   Figures figures_;
   bool is_passing_ = false;
-  bool has_more_ = false;   ///< behind the present page
-  bool has_woken_ = false;  ///< for the present page
   bool is_failing_ = false;
 };
 

@@ -2,8 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include <map>
-
+#include "actors/scheduler/step_scheduler.hpp"
 #include "base/expiry_list.hpp"
 #include "store/testing/simulated_store.hpp"
 #include "store/testing/table_calls.hpp"
@@ -23,9 +22,8 @@ class ExpirerTest : public ::testing::Test, private Expirer::Host {
     for (const base::TimePoint end = clock_.now() + time; clock_.now() < end;) {
       clock_.set(clock_.now() + 1ms);
       states_.run_until(clock_.now());
-      while (!calls_.empty() && calls_.begin()->first <= clock_.now()) {
-        calls_.extract(calls_.begin()).mapped()();
-      }
+      system_.timers().run_due(clock_.now());
+      loop_.run();
     }
   }
   void sweep() {
@@ -34,14 +32,17 @@ class ExpirerTest : public ::testing::Test, private Expirer::Host {
   }
 
   base::ManualClock clock_;
-  std::multimap<base::TimePoint, std::function<void()>> calls_;
+  actors::StepScheduler scheduler_{base::Random{1}};
+  ClusterLoop loop_;
+  actors::ActorSystem system_{{.own_threads = false}, clock_, scheduler_};
+  ClusterTasks tasks_{loop_, system_};
   store::testing::SimulatedDatabase database_{base::Random{1}};
   mutable store::testing::SimulatedStore states_{database_, clock_, base::Random{1}};
   std::function<bool()> judge_ = [] { return true; };
   int mark_changes_ = 0;
   bool is_backed_up_ = false;
   Expirer expirer_{*this, clock_,
-                   [this](auto work) { calls_.emplace(clock_.now(), std::move(work)); },
+                   tasks_,
                    [this](base::ByteView, base::WallTime) { return judge_(); }};
 
  private:
@@ -54,7 +55,7 @@ class ExpirerTest : public ::testing::Test, private Expirer::Host {
   bool is_backed_up() const override { return is_backed_up_; }
   void on_marks_removed() override { ++mark_changes_; }
   void call_after(base::Duration delay, std::function<void()> function) override {
-    calls_.emplace(clock_.now() + delay, std::move(function));
+    (void)system_.timers().add(clock_.now() + delay, std::move(function));
   }
 };
 

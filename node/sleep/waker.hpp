@@ -47,9 +47,7 @@ class Waker final : private WaitingLists::Host,
       : HostingParts(parts),
         locator_(locator),
         pacer_(pacer),
-        expirer_(
-            *this, system_.clock(), [&loop = loop_](auto work) { loop.post(std::move(work)); },
-            std::move(may_delete)) {}
+        expirer_(*this, system_.clock(), tasks_, std::move(may_delete)) {}
 
   /// Before the first actor starts.
   void listen_to_senders();
@@ -100,6 +98,7 @@ class Waker final : private WaitingLists::Host,
   [[nodiscard]] bool is_active() const;
   [[nodiscard]] bool has_old_snapshot() const;
 
+  ClusterTasks tasks_{loop_, system_};
   Locator& locator_;
   WakePacer& pacer_;
   WaitingLists lists_{*this, system_.clock()};
