@@ -14,7 +14,6 @@
 #include "base/log.hpp"
 #include "base/waiting_list.hpp"
 #include "node/hosting/pools.hpp"
-#include "node/hosting/run_after.hpp"
 #include "node/name_pages.hpp"
 #include "node/routing/options_codec.hpp"
 #include "registry/placement.hpp"
@@ -261,29 +260,21 @@ void Hosting::set_fields(const std::string& name, base::Bytes fields,
           [done](const auto& set) { done(set.ok() ? base::Result<bool>{false} : set.error()); }));
 }
 
-void Hosting::wake_listed(const std::string& name, const std::function<void()>& then) {
+Task<> Hosting::wake_listed(std::string name) {
   base::StateStore* const store = parts_.states().value_or(nullptr);
   if (store == nullptr || catalog_.actor_of(name) || waiting_lists() == 0) {
-    then();
-    return;
+    co_return;
   }
-  store->read(name, [this, &loop = parts_.loop, name, then](const auto& state) {
-    loop.post([this, name, then, is_listed = state.ok() && base::WaitingList::holds(state->due)] {
-      constexpr int polls_a_second = 20;
-      await_start(name, is_listed && waker_.wake(name) ? polls_a_second : 0, then);
-    });
-  });
-}
-
-void Hosting::await_start(const std::string& name, int polls, const std::function<void()>& then) {
-  if (polls == 0) {
-    then();
-    return;
+  const auto state =
+      co_await tasks_.ask<base::StateStore::State>(&base::StateStore::read, store, name);
+  if (!state.ok() || !base::WaitingList::holds(state->due) || !waker_.wake(name)) {
+    co_return;
   }
   // An actor that has started needs a moment to load its state.
-  const int left = catalog_.actor_of(name) ? 0 : polls - 1;
-  run_after(parts_.system, std::chrono::milliseconds{50},
-            [this, name, left, then] { await_start(name, left, then); });
+  for (int polls_left = 20; polls_left > 0;) {
+    polls_left = catalog_.actor_of(name) ? 0 : polls_left - 1;
+    co_await tasks_.delay(std::chrono::milliseconds{50});
+  }
 }
 
 void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done,

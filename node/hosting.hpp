@@ -101,13 +101,14 @@ class Hosting {
   void erase_state(const std::string& name, const Erased& done) { replace_state(name, {}, done); }
   /// The same, but with `fields` it replaces only those.
   void replace_state(const std::string& name, const base::Bytes& fields, const Erased& done);
+  [[nodiscard]] const Catalog& catalog() const { return catalog_; }
   [[nodiscard]] RuleKeeper& rules() { return rules_; }
   [[nodiscard]] const RuleKeeper& rules() const { return rules_; }
   /// See Waker::wake().
   void wake(const std::string& name) { (void)waker_.wake(name); }
-  /// Wakes a sender that sleeps on a waiting list of this node. Calls `then` when it runs, after a
+  /// Wakes a sender that sleeps on a waiting list of this node. Returns when it runs, after a
   /// second, or when it is on no list.
-  void wake_listed(const std::string& name, const std::function<void()>& then);
+  Task<> wake_listed(std::string name);
   /// Tells what would move: to even out the shares, and by load. For `moves_pinned`, see
   /// Rebalancer::move_now().
   void plan_moves(std::function<void(std::vector<control::MoveRow>)> done,
@@ -195,7 +196,6 @@ class Hosting {
  private:
   void give(NameCommands::Verb verb, const std::string& name, Claims::Origin origin, Done then);
   Task<> plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned);
-  void await_start(const std::string& name, int polls, const std::function<void()>& then);
   void report_failed_start(const std::string& name, const base::Error& error,
                            Claims::Origin origin);
   void on_start_here(const registry::StartHere& command);

@@ -136,6 +136,7 @@ class NodeCore final : public RouterListener {
 
   // Cluster thread.
   [[nodiscard]] const registry::Cluster& cluster() const { return *cluster_; }
+  [[nodiscard]] ClusterTasks& tasks() { return tasks_; }
   [[nodiscard]] NodeWatch& watch() { return *watch_; }
   [[nodiscard]] Crews& crews() { return crews_; }
   [[nodiscard]] NamesAccess& names_access() { return names_access_; }
@@ -253,6 +254,7 @@ class NodeCore final : public RouterListener {
   const actors::RunTracker& runs_ = system_.core().runs();
   NameDirectory names_;
   Router router_;
+  ClusterTasks tasks_{loop_, system_};
   Crews crews_;
   Hosting hosting_;
   NodeDrain drain_{parts_of_drain()};

@@ -173,6 +173,20 @@ StateAnswer<Reply> answering(actors::ReplyTo<Reply> reply) {
   };
 }
 
+/// For NodeCore::tasks(), so that a store that hangs holds no handler of the service.
+template <class Reply>
+Task<> answer_with(Task<base::Result<Reply>> work, actors::ReplyTo<Reply> reply) {
+  base::Result<Reply> result = co_await std::move(work);
+  answering(std::move(reply))(std::move(result));
+}
+
+Task<> wake_and_recall(NodeCore& core, control::Recall recall,
+                       actors::ReplyTo<control::DeliveryRow> reply) {
+  co_await core.hosting().wake_listed(recall.sender);
+  recall_delivery(core.system(), core.hosting().catalog().actor_of(recall.sender), recall,
+                  std::move(reply));
+}
+
 }  // namespace
 
 control::NameRow ControlActor::own_row() const {
@@ -636,7 +650,7 @@ void ControlActor::on(const control::States& message, actors::ReplyTo<control::S
 
 void ControlActor::on(const control::ReadState& message,
                       actors::ReplyTo<control::StateReply> reply) {
-  read_stored_state(*core_, message.name, answering(std::move(reply)));
+  core_->tasks().spawn(answer_with(read_stored_state(*core_, message.name), std::move(reply)));
 }
 
 void ControlActor::on(const control::SetState& message, actors::ReplyTo<control::StateSet> reply) {
@@ -683,11 +697,7 @@ void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::D
   } else if (where.actor != 0) {
     recall_delivery(system(), {where.actor}, message, std::move(reply));
   } else {
-    auto shared = std::make_shared<actors::ReplyTo<control::DeliveryRow>>(std::move(reply));
-    core_->hosting().wake_listed(message.sender, [core = core_, &all = system(), message, shared] {
-      const base::ActorId sender{core->hosting().status(message.sender).row.actor};
-      recall_delivery(all, sender, message, std::move(*shared));
-    });
+    core_->tasks().spawn(wake_and_recall(*core_, message, std::move(reply)));
   }
 }
 

@@ -127,7 +127,7 @@ void explain_outbox(const OutboxView& outbox, control::WhyReply& reply) {
 
 }  // namespace
 
-void read_pending(base::StateStore& store, const std::string& name, base::WallTime now,
+void read_pending(base::StateStore* store, const std::string& name, base::WallTime now,
                   const base::StateStore::Callback<control::PendingWork>& done) {
   struct Reading {
     actors::WaitingWork work;
@@ -146,20 +146,21 @@ void read_pending(base::StateStore& store, const std::string& name, base::WallTi
   const std::shared_ptr<Reading> reading{new Reading{actors::WaitingWork{now}}, finish};
   for (const std::string_view prefix :
        {actors::OutboxEntry::prefix, actors::ReminderEntry::prefix}) {
-    store.read_entries({.name = name, .prefix = std::string{prefix}, .count_max = entries_read_max},
-                       [held = reading, prefix](auto page) mutable {
-                         const auto own = std::move(held);
-                         const base::MutexLock lock{own->mutex};
-                         if (page.ok()) {
-                           if (prefix == actors::OutboxEntry::prefix) {
-                             page->state.fields.clear();  // the other page has them too
-                           }
-                           own->work.add(page->state);
-                           own->has_more |= !page->next.empty();
-                         } else if (page.error().code != base::Errc::not_found) {
-                           own->result = page.error();
-                         }
-                       });
+    store->read_entries(
+        {.name = name, .prefix = std::string{prefix}, .count_max = entries_read_max},
+        [held = reading, prefix](auto page) mutable {
+          const auto own = std::move(held);
+          const base::MutexLock lock{own->mutex};
+          if (page.ok()) {
+            if (prefix == actors::OutboxEntry::prefix) {
+              page->state.fields.clear();  // the other page has them too
+            }
+            own->work.add(page->state);
+            own->has_more |= !page->next.empty();
+          } else if (page.error().code != base::Errc::not_found) {
+            own->result = page.error();
+          }
+        });
   }
 }
 
@@ -180,7 +181,7 @@ actors::Task<> add_pending(actors::ActorSystem& system, base::Result<base::State
                                      : store.error());
       return;
     }
-    read_pending(**store, name, now, [told](const base::Result<control::PendingWork>& read) {
+    read_pending(*store, name, now, [told](const base::Result<control::PendingWork>& read) {
       (void)told.try_send(read.ok() ? base::Result<OutboxView>{view_of(*read)} : read.error());
     });
   };

@@ -14,7 +14,7 @@ namespace troupe::node {
                                          control::WhyReply& reply);
 
 /// Calls `done` once, on a thread of the store.
-void read_pending(base::StateStore& store, const std::string& name, base::WallTime now,
+void read_pending(base::StateStore* store, const std::string& name, base::WallTime now,
                   const base::StateStore::Callback<control::PendingWork>& done);
 
 /// Carries out a control::Recall. `sender` is 0 if no actor runs under the name.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -92,98 +91,33 @@ std::optional<std::multiset<std::string_view>> field_names(base::ByteView fields
   return in.at_end() && !in.failed() ? std::optional{std::move(names)} : std::nullopt;
 }
 
-/// Reads a state, and puts the first items of each StoredMap among its fields. Its callbacks own
-/// it.
-class StateReading : public std::enable_shared_from_this<StateReading> {
- public:
-  StateReading(NodeCore& core, std::string name, control::PendingWork pending,
-               StateAnswer<control::StateReply> done)
-      : core_(core), name_(std::move(name)), pending_(std::move(pending)), done_(std::move(done)) {}
+constexpr std::string_view map_prefix = "map/";
+constexpr std::size_t map_items_max = 1'000;
+constexpr std::size_t all_maps_bytes_max = std::size_t{8} << 20U;  ///< a reply has a limit
 
-  void read_from(std::string key);
-
- private:
-  struct Map {
-    base::Bytes items;
-    std::size_t count = 0;
-    bool is_cut = false;
-  };
-  static constexpr std::string_view prefix = "map/";
-  static constexpr std::size_t items_max = 1'000;                  ///< of one map
-  static constexpr std::size_t bytes_max = std::size_t{8} << 20U;  ///< of all; a reply has a limit
-
-  void on_page(const Result<StateStore::EntryPage>& page);
-  [[nodiscard]] control::StateReply reply_with(const base::Bytes& fields);
-
-  NodeCore& core_;
-  const std::string name_;
-  const control::PendingWork pending_;
-  const StateAnswer<control::StateReply> done_;
-  std::map<std::string, Map> maps_;
-  std::size_t bytes_ = 0;
+/// The first items of a StoredMap.
+struct MapStart {
+  base::Bytes items;
+  std::size_t count = 0;
+  bool is_cut = false;
 };
 
-void StateReading::read_from(std::string key) {
-  const auto store = store_of(core_);
-  if (!store) {
-    done_(store.error());
-    return;
-  }
-  (*store)->read_entries({name_, std::string{prefix}, std::move(key), items_max + 1},
-                         [self = shared_from_this(), &loop = core_.loop()](auto page) {
-                           if (page && !page->next.empty()) {
-                             loop.post([self, page = std::move(page)] { self->on_page(page); });
-                           } else {
-                             self->on_page(page);  // the last one needs nothing of the node
-                           }
-                         });
-}
-
-void StateReading::on_page(const Result<StateStore::EntryPage>& page) {
-  if (!page || page->state.fields.empty()) {
-    done_(page ? Error{Errc::not_found, "no state of '" + name_ + "'"} : page.error());
-    return;
-  }
-  std::string next = page->next;
-  for (const auto& [key, value] : page->state.entries) {
-    const std::size_t end = key.find('/', prefix.size());
-    if (end == std::string::npos) {
-      continue;
-    }
-    Map& map = maps_[key.substr(prefix.size(), end - prefix.size())];
-    map.is_cut = map.count == items_max || bytes_ >= bytes_max;
-    if (map.is_cut) {
-      next = std::max(next, key.substr(0, end) + '0');  // '0' follows '/'
-      continue;
-    }
-    base::WireWriter item;
-    item.text(actors::item_key_text(key.substr(end + 1)));
-    item.raw(value);
-    base::append(map.items, item.written());
-    bytes_ += item.written().size();
-    ++map.count;
-  }
-  if (page->next.empty()) {
-    done_(reply_with(actors::without_stored_work(page->state.fields)));
-  } else {
-    read_from(std::move(next));
-  }
-}
-
-control::StateReply StateReading::reply_with(const base::Bytes& fields) {
+/// Puts the maps among the fields.
+control::StateReply reply_with(const base::Bytes& fields, std::map<std::string, MapStart> maps,
+                               const control::PendingWork& pending) {
   const auto names = field_names(fields);
   base::WireReader in{fields, nullptr, any_state};
   if (std::uint32_t count = 0; !names || !in.enter_map(count)) {
-    return {.fields = fields, .pending = pending_};
+    return {.fields = fields, .pending = pending};
   }
   for (const std::string_view name : *names) {
-    maps_.erase(std::string{name});  // the actor takes the field in place of the entries
+    maps.erase(std::string{name});  // the actor takes the field in place of the entries
   }
-  control::StateReply reply{.pending = pending_};
+  control::StateReply reply{.pending = pending};
   base::WireWriter out;
-  out.map(names->size() + maps_.size());
+  out.map(names->size() + maps.size());
   out.raw(base::ByteView{fields}.last(in.remaining_bytes()));
-  for (const auto& [field, map] : maps_) {
+  for (const auto& [field, map] : maps) {
     out.text(field);
     out.map(map.count);
     out.raw(map.items);
@@ -221,24 +155,51 @@ void list_stored_states(NodeCore& core, const control::States& request,
   }
 }
 
-void read_stored_state(NodeCore& core, const std::string& name,
-                       StateAnswer<control::StateReply> done) {
-  const auto store = store_of(core);
+Task<Result<control::StateReply>> read_stored_state(NodeCore& core, std::string name) {
+  auto store = store_of(core);
   if (!store) {
-    done(store.error());
-    return;
+    co_return store.error();
   }
-  const auto read_fields = [&core, &loop = core.loop(), name,
-                            done = std::move(done)](const auto& pending) {
-    if (pending) {
-      loop.post([reading = std::make_shared<StateReading>(core, name, *pending, done)] {
-        reading->read_from({});
-      });
-    } else {
-      done(pending.error());
+  const auto pending = co_await core.tasks().ask<control::PendingWork>(read_pending, *store, name,
+                                                                       core.clock().wall_now());
+  if (!pending) {
+    co_return pending.error();
+  }
+  std::map<std::string, MapStart> maps;
+  std::size_t bytes = 0;
+  std::string next;
+  for (store = store_of(core); store; store = store_of(core)) {
+    const StateStore::EntryQuery query{name, std::string{map_prefix}, next, map_items_max + 1};
+    const auto page =
+        co_await core.tasks().ask<StateStore::EntryPage>(&StateStore::read_entries, *store, query);
+    if (!page || page->state.fields.empty()) {
+      co_return page ? Error{Errc::not_found, "no state of '" + name + "'"} : page.error();
     }
-  };
-  read_pending(**store, name, core.clock().wall_now(), read_fields);
+    next = page->next;
+    for (const auto& [key, value] : page->state.entries) {
+      const std::size_t end = key.find('/', map_prefix.size());
+      if (end == std::string::npos) {
+        continue;
+      }
+      MapStart& map = maps[key.substr(map_prefix.size(), end - map_prefix.size())];
+      map.is_cut = map.count == map_items_max || bytes >= all_maps_bytes_max;
+      if (map.is_cut) {
+        next = std::max(next, key.substr(0, end) + '0');  // '0' follows '/'
+        continue;
+      }
+      base::WireWriter item;
+      item.text(actors::item_key_text(key.substr(end + 1)));
+      item.raw(value);
+      base::append(map.items, item.written());
+      bytes += item.written().size();
+      ++map.count;
+    }
+    if (page->next.empty()) {
+      co_return reply_with(actors::without_stored_work(page->state.fields), std::move(maps),
+                           *pending);
+    }
+  }
+  co_return store.error();
 }
 
 Result<void> check_new_state(const control::SetState& request) {

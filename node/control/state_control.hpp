@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 
+#include "actors/coroutine/task.hpp"
 #include "base/errors.hpp"
 #include "protocol/control_protocol.hpp"
 
@@ -19,8 +20,9 @@ using StateAnswer = std::function<void(base::Result<Reply>)>;
 
 void list_stored_states(NodeCore& core, const control::States& request,
                         StateAnswer<control::StatesReply> done);
-void read_stored_state(NodeCore& core, const std::string& name,
-                       StateAnswer<control::StateReply> done);
+/// For NodeCore::tasks().
+[[nodiscard]] actors::Task<base::Result<control::StateReply>> read_stored_state(NodeCore& core,
+                                                                                std::string name);
 
 /// Fails with invalid_argument if no actor could start with this state.
 [[nodiscard]] base::Result<void> check_new_state(const control::SetState& request);

@@ -92,7 +92,8 @@ Task<base::Result<void>> Expirer::pass(base::WallTime from) {
     }
     do {
       co_await tasks_.delay(expiry_page_pause);
-    } while (figures_.woken > woken_before && host_.is_backed_up() && host_.open_store() != nullptr);
+    } while (figures_.woken > woken_before && host_.is_backed_up() &&
+             host_.open_store() != nullptr);
   }
   co_return base::Result<void>{};
 }
@@ -102,7 +103,8 @@ Task<base::Result<Expirer::Page>> Expirer::read(base::StateStore* store,
   if (auto* const expiring = dynamic_cast<base::ExpiryStore*>(store)) {
     co_return co_await tasks_.ask<Page>(&base::ExpiryStore::list_expired, expiring, query);
   }
-  const auto due = co_await tasks_.ask<std::vector<base::StateStore::Due>>(&base::StateStore::list_due, store, query);
+  const auto due = co_await tasks_.ask<std::vector<base::StateStore::Due>>(
+      &base::StateStore::list_due, store, query);
   if (!due.ok()) {
     co_return due.error();
   }

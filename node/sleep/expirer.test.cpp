@@ -41,8 +41,7 @@ class ExpirerTest : public ::testing::Test, private Expirer::Host {
   std::function<bool()> judge_ = [] { return true; };
   int mark_changes_ = 0;
   bool is_backed_up_ = false;
-  Expirer expirer_{*this, clock_,
-                   tasks_,
+  Expirer expirer_{*this, clock_, tasks_,
                    [this](base::ByteView, base::WallTime) { return judge_(); }};
 
  private:
