@@ -14,7 +14,7 @@ troupe_module(node
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/crews.hpp
     hosting/enum_registry.hpp hosting/hosting_parts.hpp
     hosting/hosted_kinds.hpp hosting/kinds.hpp hosting/locator.hpp hosting/name_options.hpp
-    hosting/name_commands.hpp hosting/past_ends.hpp hosting/pools.hpp hosting/run_after.hpp
+    hosting/name_commands.hpp hosting/pools.hpp hosting/run_after.hpp
     hosting/supervision.hpp hosting/tree_supervisor.hpp
     hosting/child_lists.hpp hosting/down_names.hpp hosting/kind_changes.hpp
     hosting/root_retries.hpp hosting/start_order.hpp hosting/stop_order.hpp

@@ -175,7 +175,6 @@ class Hosting {
   [[nodiscard]] std::string name_of(base::ActorId actor) const;
   /// The messages of a named actor that this node's program has spawned.
   [[nodiscard]] std::optional<control::KindRow> describe_holder(const std::string& name) const;
-  [[nodiscard]] const PastEnds& past_ends() const { return catalog_.past_ends(); }
   [[nodiscard]] const std::map<std::string, registry::Tree>& trees() const { return trees_.all(); }
   [[nodiscard]] const registry::Tree* tree_of(const std::string& name) const {
     return trees_.tree_of(name);

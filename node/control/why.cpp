@@ -65,7 +65,7 @@ std::int64_t ms_since(const NodeCore& core, base::TimePoint time) {
 }
 
 std::optional<control::PastEnd> last_end(NodeCore& core, const std::string& name) {
-  const PastEnds::End* end = core.hosting().past_ends().find(name);
+  const Catalog::PastEnd* end = core.hosting().catalog().last_end_of(name);
   if (end == nullptr) {
     return std::nullopt;
   }
@@ -219,7 +219,7 @@ std::optional<control::WhyReply> explain_ban(NodeCore& core, const std::string& 
 }
 
 std::optional<control::WhyReply> explain_end(NodeCore& core, const std::string& name) {
-  const PastEnds::End* end = core.hosting().past_ends().find(name);
+  const Catalog::PastEnd* end = core.hosting().catalog().last_end_of(name);
   if (end == nullptr) {
     return std::nullopt;
   }

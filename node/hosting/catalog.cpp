@@ -26,6 +26,7 @@ constexpr base::Duration failed_starts_kept = std::chrono::minutes{1};
 constexpr base::Duration due_soon = std::chrono::minutes{1};
 constexpr base::Duration forget_interval = std::chrono::milliseconds{100};
 constexpr base::Duration store_retry_interval = std::chrono::milliseconds{250};
+constexpr std::size_t past_ends_max = 256;
 constexpr std::size_t resumed_bytes_max = registry::store_bytes_max / 2;
 
 void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
@@ -514,10 +515,12 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
   const bool is_alone = slot.is_single;
   const bool was_last_to_stop = slot.stopping.erase(name) > 0 && slot.stopping.empty();
   if (is_alone || exit.reason != ExitReason::stopped) {
-    past_ends_.add({{name, slot.kind, system_.node().name, slot.epoch, exit.actor.value, "ended"},
-                    exit.reason,
-                    is_alone && !slot.why_closed.empty() ? slot.why_closed : exit.text,
-                    system_.clock().now()});
+    past_ends_.push_front(
+        {{name, slot.kind, system_.node().name, slot.epoch, exit.actor.value, "ended"},
+         exit.reason,
+         is_alone && !slot.why_closed.empty() ? slot.why_closed : exit.text,
+         system_.clock().now()});
+    past_ends_.resize(std::min(past_ends_.size(), past_ends_max));
   }
   if (!is_alone) {
     forget_later(exit.actor);
@@ -819,6 +822,12 @@ base::ActorId Catalog::running_actor_of(const std::string& name) const {
   const bool runs =
       found != activations_.end() && found->second.state == Activation::State::running;
   return runs ? found->second.actor : base::ActorId{};
+}
+
+const Catalog::PastEnd* Catalog::last_end_of(const std::string& name) const {
+  const auto found =
+      std::ranges::find_if(past_ends_, [&](const PastEnd& end) { return end.where.name == name; });
+  return found == past_ends_.end() ? nullptr : &*found;
 }
 
 bool Catalog::fails_over(const std::string& kind) const {

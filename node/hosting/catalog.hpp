@@ -14,7 +14,6 @@
 #include "base/waiting_list.hpp"
 #include "node/hosting/activator.hpp"
 #include "node/hosting/claims.hpp"
-#include "node/hosting/past_ends.hpp"
 #include "node/hosting/supervision.hpp"
 #include "node/routing/name_directory.hpp"
 
@@ -73,6 +72,14 @@ class Catalog : private HostingParts {
     // With one name.
     const actors::ActorType* own_type = nullptr;  ///< of an OwnActor
     base::ActorId last_actor{};                   ///< other nodes still send to it
+  };
+
+  /// How a named actor of this node has ended, for `troupe why`.
+  struct PastEnd {
+    control::NameRow where;  ///< as it was
+    actors::ExitReason reason = actors::ExitReason::stopped;
+    std::string text;  ///< for a person
+    base::TimePoint at;
   };
 
   /// Decides when an actor of a pattern starts that a message, a due time or start() wants.
@@ -191,7 +198,8 @@ class Catalog : private HostingParts {
   /// Whether an actor runs of a kind that has to pass the Gate.
   [[nodiscard]] bool has_gated_actors() const;
   [[nodiscard]] std::size_t singles() const { return singles_; }
-  [[nodiscard]] const PastEnds& past_ends() const { return past_ends_; }
+  /// Null if it is not among the latest ones. Valid until the next actor ends.
+  [[nodiscard]] const PastEnd* last_end_of(const std::string& name) const;
   /// The names that should start at once after a drain, but did not fit into their slot's record.
   [[nodiscard]] const std::vector<std::string>& not_resumed() const { return not_resumed_; }
 
@@ -269,7 +277,7 @@ class Catalog : private HostingParts {
   std::vector<std::string> not_resumed_;
   std::size_t singles_ = 0;
   std::uint64_t last_timer_ = 0;
-  PastEnds past_ends_;
+  std::deque<PastEnd> past_ends_;  ///< the latest first
 };
 
 }  // namespace troupe::node

@@ -128,7 +128,7 @@ void DownNames::check(const std::string& name, const Downs& before) {
   if (std::string obstacle = obstacle_of_started(name); !obstacle.empty()) {
     note_down(name, before, std::move(obstacle), is_own || is_leader_);
   } else if (is_own) {
-    const PastEnds::End* const end = catalog_.past_ends().find(name);
+    const Catalog::PastEnd* const end = catalog_.last_end_of(name);
     note_down(name, before,
               end != nullptr && !end->text.empty()
                   ? fmt::format("its last actor has ended: {:.200}", end->text)

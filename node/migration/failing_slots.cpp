@@ -74,7 +74,7 @@ void FailingSlots::on(const HasNameStarted& question, actors::ReplyTo<bool> repl
     const auto pause = catalog_.activations().find(question.name);
     if (pause != catalog_.activations().end() &&
         pause->second.state == Catalog::Activation::State::backing_off) {
-      const PastEnds::End* const end = catalog_.past_ends().find(question.name);
+      const Catalog::PastEnd* const end = catalog_.last_end_of(question.name);
       reply.refuse(actors::failed_start_text(question.name, end != nullptr ? end->text : ""));
     } else {
       reply.send(false);
