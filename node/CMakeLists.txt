@@ -1,6 +1,6 @@
 troupe_module(node
   HEADERS
-    asio.hpp demo_actors.hpp hosting.hpp name_pages.hpp node.hpp node_core.hpp program.hpp
+    asio.hpp demo_actors.hpp hosting.hpp node.hpp node_core.hpp program.hpp
     node_drain.hpp rule_keeper.hpp store_choice.hpp troupe.hpp
     check/check_report.hpp check/state_check.hpp check/state_trial.hpp
     check/batch_jobs.hpp check/work_trial.hpp monitoring/unreadable_watch.hpp
@@ -51,7 +51,7 @@ troupe_module(node
     sleep/sleeper_queues.hpp sleep/waiting_lists.hpp sleep/wake_pacer.hpp sleep/waker.hpp
     sleep/page_pacer.hpp control/ledger_audit.hpp control/lost_nodes.hpp
   SOURCES
-    demo_actors.cpp hosting.cpp name_pages.cpp node.cpp node_core.cpp program.cpp
+    demo_actors.cpp hosting.cpp node.cpp node_core.cpp program.cpp
     node_drain.cpp rejoining.cpp rule_keeper.cpp store_choice.cpp
     check/check_report.cpp check/state_check.cpp check/state_trial.cpp
     check/batch_jobs.cpp check/work_trial.cpp

@@ -138,8 +138,6 @@ class Hosting {
   [[nodiscard]] const registry::Record* record_of(const std::string& name) const {
     return claims_.record_of(name);
   }
-  /// The actors of patterns that run here.
-  [[nodiscard]] std::vector<control::NameRow> rows() const;
   /// The names without "*" that this node holds.
   [[nodiscard]] std::vector<std::string> held_names() const;
   [[nodiscard]] std::size_t names_held() const { return catalog_.singles(); }
@@ -154,7 +152,8 @@ class Hosting {
   };
   /// Names at most `names_max` actors of each slot.
   [[nodiscard]] std::vector<Movable> movable_actors(std::size_t names_max) const;
-  /// Pages of the names without "*" of the whole cluster, and of rows().
+  /// Pages of the names without "*" of the whole cluster, and of the actors of patterns that run
+  /// here. The cost of a page does not depend on the number of actors.
   [[nodiscard]] control::ListReply list_singles(const control::List& request) const;
   [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
   /// See Rebalancer::pins().

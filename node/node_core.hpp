@@ -166,9 +166,6 @@ class NodeCore final : public RouterListener {
   /// Brings conditions() up to date with what only this thread sees, and logs their changes.
   void note_conditions();
   [[nodiscard]] std::uint64_t view_version() const { return view_version_; }
-  [[nodiscard]] std::vector<control::NameRow> name_rows() const {
-    return hosting_.list_singles({}).names;
-  }
   [[nodiscard]] actors::AnyRef control_of(const base::NodeId& node);
 
  private:

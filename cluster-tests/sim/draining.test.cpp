@@ -518,7 +518,7 @@ TEST_F(OneSender, KeepsItsOrderThroughDrainsAndRebalancing) {
   join("n5");
   last.core().hosting().rebalance_now();
   send(some, 600, 1ms);
-  EXPECT_LT(last.core().hosting().rows().size(), 8U);
+  EXPECT_LT(last.core().hosting().list_actors({}).names.size(), 8U);
   expect_all_in_order();
 }
 

@@ -221,7 +221,7 @@ class RandomRun {
     world_.run_for(seconds{2});
     std::size_t awake = 0;
     for (const std::string& name : world_.running()) {
-      awake += world_.node(name).core().hosting().rows().size();
+      awake += world_.node(name).core().hosting().list_actors({}).names.size();
     }
     EXPECT_EQ(awake, static_cast<std::size_t>(started));
   }

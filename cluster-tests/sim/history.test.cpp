@@ -466,9 +466,9 @@ TEST_F(History, FinishedBatchesLeaveMemoryHideNoOtherOneAndExpire) {
   world.run_for(10s);
   std::size_t awake = 0;
   for (const std::string& name : world.running()) {
-    awake += std::ranges::count_if(world.node(name).core().hosting().rows(), [](const auto& row) {
-      return row.name.starts_with(control::batch_prefix);
-    });
+    awake += std::ranges::count_if(
+        world.node(name).core().hosting().list_actors({}).names,
+        [](const auto& row) { return row.name.starts_with(control::batch_prefix); });
   }
   EXPECT_EQ(awake, 1U);
 

@@ -254,7 +254,8 @@ TEST_F(Rebalancing, StartsAgainWhatAlwaysRunsIfAMoveIsGivenUp) {
   // Each second another slot tries to move for half a second.
   for (int i = 0; i < 4; ++i) {
     for (const std::string& node : world.running()) {
-      for (const node::control::NameRow& row : world.node(node).core().hosting().rows()) {
+      for (const node::control::NameRow& row :
+           world.node(node).core().hosting().list_actors({}).names) {
         always.erase(row.name);
       }
     }

@@ -215,7 +215,8 @@ TEST(SlowRebalancing, KeepsTheOrderForLongerThanADrainMayTake) {
   for (int second = 0; second < 60; ++second) {
     send_to_each(0);
   }
-  EXPECT_FALSE(world.node("n3").core().hosting().rows().empty()) << "nothing has moved";
+  EXPECT_FALSE(world.node("n3").core().hosting().list_actors({}).names.empty())
+      << "nothing has moved";
   EXPECT_EQ(std::ssize(arrived), sent);
   std::vector<int> counts(depots);
   for (const int number : arrived) {

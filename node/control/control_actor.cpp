@@ -108,12 +108,12 @@ std::vector<registry::Member> live_members(const NodeCore& core) {
   return members;
 }
 
-std::string unknown_name(const NodeCore& core, const std::string& name) {
+std::string unknown_name(NodeCore& core, const std::string& name) {
   if (std::string rule = actors::broken_key_rule(name); !rule.empty()) {
     return rule;
   }
   std::vector<std::string> names;
-  for (const auto& row : core.name_rows()) {
+  for (const auto& row : core.hosting().list_singles({}).names) {
     names.push_back(row.name);
   }
   const std::string hint = base::did_you_mean(name, names);
