@@ -310,7 +310,7 @@ void Hosting::set_fields(const std::string& name, base::Bytes fields,
 
 Task<> Hosting::wake_listed(std::string name) {
   base::StateStore* const store = parts_.states().value_or(nullptr);
-  if (store == nullptr || catalog_.actor_of(name) || waiting_lists() == 0) {
+  if (store == nullptr || catalog_.actor_of(name) || waker_.lists().size() == 0) {
     co_return;
   }
   const auto state =
@@ -325,12 +325,8 @@ Task<> Hosting::wake_listed(std::string name) {
   }
 }
 
-void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done,
-                         bool moves_pinned) {
-  tasks_.spawn(plan(std::move(done), moves_pinned));
-}
-
-Task<> Hosting::plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned) {
+Task<> Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done,
+                           bool moves_pinned) {
   std::vector<control::MoveRow> rows = co_await rebalancer_.plan(moves_pinned);
   const std::vector<control::MoveRow> by_load = co_await balancer_.plan(true);
   rows.insert(rows.end(), by_load.begin(), by_load.end());
@@ -382,7 +378,7 @@ void Hosting::on_event(const registry::Event& event) {
     trees_.reconcile_slot(start->record.name);
     return;
   } else if (const auto* stop = std::get_if<registry::StopHere>(&event)) {
-    if (drain_course().has_reached(DrainPhase::turn)) {
+    if (drainer_.course().has_reached(DrainPhase::turn)) {
       handover_.owe(stop->name);
     }
     drainer_.close(*stop);

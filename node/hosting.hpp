@@ -35,8 +35,8 @@ struct NameStatus {
   control::NameRow row;  ///< for a reply
 };
 
-/// Runs the named actors of a node. It owns the other classes of this folder, and is the only one
-/// of them that NodeCore and the control service call.
+/// Runs the named actors of a node. It owns the classes of hosting/, sleep/ and migration/, and
+/// does what needs several of them.
 ///
 /// Functions below "Cluster thread" belong to that thread, and all callbacks run there.
 class Hosting {
@@ -85,15 +85,7 @@ class Hosting {
   void on_returned(const base::NodeId& holder);
   /// The node knows the names of its cluster.
   void on_ready();
-  /// See Locator.
-  void ask_awaited_holders() { locator_.ask_awaited_holders(); }
   void on_event(const registry::Event& event);
-  void on(const PassMessages& m, const Handover::Then& reply) { handover_.on(m, reply); }
-  void on(const HoldMessages& m, const Handover::Then& reply) { handover_.on(m, reply); }
-  void on(const EndActivation& m, base::TimePoint deadline,
-          const std::function<void(bool)>& reply) {
-    commands_.on(m, deadline, parts_.system.clock().now() + NameCommands::record_wait_max, reply);
-  }
   /// Erases a stored state while no actor can start with it. Fails with already_exists if one runs,
   /// and with unavailable while its slot moves. Not for a name that is `elsewhere`.
   /// The result says whether the state had unfinished work.
@@ -101,47 +93,31 @@ class Hosting {
   void erase_state(const std::string& name, const Erased& done) { replace_state(name, {}, done); }
   /// The same, but with `fields` it replaces only those.
   void replace_state(const std::string& name, const base::Bytes& fields, const Erased& done);
-  [[nodiscard]] const Catalog& catalog() const { return catalog_; }
-  [[nodiscard]] RuleKeeper& rules() { return rules_; }
-  [[nodiscard]] const RuleKeeper& rules() const { return rules_; }
-  /// See Waker::wake().
-  void wake(const std::string& name) { (void)waker_.wake(name); }
   /// Wakes a sender that sleeps on a waiting list of this node. Returns when it runs, after a
   /// second, or when it is on no list.
   Task<> wake_listed(std::string name);
   /// Tells what would move: to even out the shares, and by load. For `moves_pinned`, see
   /// Rebalancer::move_now().
-  void plan_moves(std::function<void(std::vector<control::MoveRow>)> done,
-                  bool moves_pinned = false);
+  Task<> plan_moves(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned);
   /// Begins those moves.
   void rebalance_now(bool moves_pinned = false);
   /// These two add to the steps of Drainer that have their names.
   Drainer& begin_drain(base::Duration time);
   void begin_handover();
-  [[nodiscard]] DrainCourse& drain_course() { return drainer_.course(); }
-  [[nodiscard]] Handover& handover() { return handover_; }
   /// Whether a node that has given its slots away still has to pass on messages or commands.
   [[nodiscard]] bool is_handing_over() {
     return handover_.owes_messages() || commands_.is_busy() || claims_.awaits_sync();
   }
   /// By name: the handlers that a drain has cut off, and one for a timer or watch that it has lost.
   [[nodiscard]] std::map<std::string, std::uint32_t> cut_off() const;
-  /// See Drainer::awaits_stopped_jobs().
-  [[nodiscard]] bool awaits_stopped_jobs() const { return drainer_.awaits_stopped_jobs(); }
   /// The node has left or ends. Nothing starts any more, and all waits for names end.
   void close();
   /// Other nodes have all slots now, and this one joins again.
   void reset();
 
   [[nodiscard]] NameStatus status(const std::string& name) const;
-  /// The record that decides where the actor of a name runs, or null.
-  [[nodiscard]] const registry::Record* record_of(const std::string& name) const {
-    return claims_.record_of(name);
-  }
   /// The names without "*" that this node holds.
   [[nodiscard]] std::vector<std::string> held_names() const;
-  [[nodiscard]] std::size_t names_held() const { return catalog_.singles(); }
-  [[nodiscard]] bool holds_slots() const { return !catalog_.slots().empty(); }
   /// The actors of one slot that another node can go on with.
   struct Movable {
     std::string slot;
@@ -156,44 +132,28 @@ class Hosting {
   /// here. The cost of a page does not depend on the number of actors.
   [[nodiscard]] control::ListReply list_singles(const control::List& request) const;
   [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
-  /// See Rebalancer::pins().
-  [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
-  [[nodiscard]] const FailingSlots& failing_slots() const { return failing_; }
-  [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
-  [[nodiscard]] const Evictor& evictor() const { return evictor_; }
-  /// See registry::Cluster::set().
-  void set(registry::Settings change, Claims::Done done = [](const auto& /*unused*/) {}) {
-    claims_.set(std::move(change), std::move(done));
-  }
-  [[nodiscard]] Expirer::Figures expiry() const { return waker_.expiry(); }
-  /// See WaitingLists::size().
-  [[nodiscard]] std::size_t waiting_lists() const { return waker_.lists().size(); }
-  /// See WakePacer::refusal().
-  [[nodiscard]] std::string memory_refusal() const { return pacer_.refusal(); }
   /// The name of an actor of this node, or empty.
   [[nodiscard]] std::string name_of(base::ActorId actor) const;
   /// The messages of a named actor that this node's program has spawned.
   [[nodiscard]] std::optional<control::KindRow> describe_holder(const std::string& name) const;
-  [[nodiscard]] const std::map<std::string, registry::Tree>& trees() const { return trees_.all(); }
-  [[nodiscard]] const registry::Tree* tree_of(const std::string& name) const {
-    return trees_.tree_of(name);
-  }
-  /// When the actor of a name of a tree began to run on this node. 0 if it does not run here.
-  [[nodiscard]] base::TimePoint runs_since(const std::string& name) const {
-    return trees_.runs_since(name);
-  }
-  /// See DownNames.
-  [[nodiscard]] std::string down_names() { return down_names_.report(); }
-  [[nodiscard]] std::string obstacle_of(const std::string& name) {
-    return down_names_.obstacle_of(name);
-  }
-  [[nodiscard]] bool is_started(const std::string& name) const {
-    return down_names_.is_started(name);
-  }
+
+  [[nodiscard]] Claims& claims() { return claims_; }
+  [[nodiscard]] const Catalog& catalog() const { return catalog_; }
+  [[nodiscard]] const TreeSupervisor& trees() const { return trees_; }
+  [[nodiscard]] Locator& locator() { return locator_; }
+  [[nodiscard]] Handover& handover() { return handover_; }
+  [[nodiscard]] NameCommands& commands() { return commands_; }
+  [[nodiscard]] DownNames& down_names() { return down_names_; }
+  [[nodiscard]] const Evictor& evictor() const { return evictor_; }
+  [[nodiscard]] const WakePacer& pacer() const { return pacer_; }
+  [[nodiscard]] Waker& waker() { return waker_; }
+  [[nodiscard]] Drainer& drainer() { return drainer_; }
+  [[nodiscard]] const Rebalancer& rebalancer() const { return rebalancer_; }
+  [[nodiscard]] const FailingSlots& failing_slots() const { return failing_; }
+  [[nodiscard]] RuleKeeper& rules() { return rules_; }
 
  private:
   void give(NameCommands::Verb verb, const std::string& name, Claims::Origin origin, Done then);
-  Task<> plan(std::function<void(std::vector<control::MoveRow>)> done, bool moves_pinned);
   void report_failed_start(const std::string& name, const base::Error& error,
                            Claims::Origin origin);
   void on_start_here(const registry::StartHere& command);

@@ -233,13 +233,13 @@ std::unique_ptr<MarkRepair> NodeCore::make_mark_repair() {
                          });
   };
   return std::make_unique<MarkRepair>(
-      clock_, MarkRepair::Host{
-                  [this] { return open_states().lock(); }, refresh,
-                  [this](std::function<void()> function) { loop_.post(std::move(function)); },
-                  [this] { return leads_batches(); },
-                  [this](base::Bytes progress) {
-                    hosting_.set({{MarkRepair::setting, std::move(progress)}});
-                  }});
+      clock_,
+      MarkRepair::Host{[this] { return open_states().lock(); }, refresh,
+                       [this](std::function<void()> function) { loop_.post(std::move(function)); },
+                       [this] { return leads_batches(); },
+                       [this](base::Bytes progress) {
+                         hosting_.claims().set({{MarkRepair::setting, std::move(progress)}});
+                       }});
 }
 
 void NodeCore::follow_marks() {
@@ -262,7 +262,7 @@ std::unique_ptr<StrandedBatches> NodeCore::make_stranded_batches() {
                   [this](std::function<void()> function) { loop_.post(std::move(function)); },
                   [this] { return leads_batches(); },
                   [this](base::Bytes value) {
-                    hosting_.set({{StrandedBatches::setting, std::move(value)}});
+                    hosting_.claims().set({{StrandedBatches::setting, std::move(value)}});
                   }});
 }
 
@@ -896,14 +896,14 @@ void NodeCore::sample_rate() {
   delivered_before_ = delivered;
   {
     base::MutexLock lock{mutex_};
-    names_held_ = static_cast<std::uint32_t>(hosting_.names_held());
+    names_held_ = static_cast<std::uint32_t>(hosting_.catalog().singles());
   }
   follow_address();
   joins_.forget_old_dials();
   // Here, and not at the death, so that no failover waits for it.
   if (knows_names_ && clock_.now() < cluster_->acts_until() && !lost_nodes().is_empty()) {
     if (registry::Settings change = lost_nodes_.change(cluster_->members()); !change.empty()) {
-      hosting_.set(std::move(change));
+      hosting_.claims().set(std::move(change));
     }
   }
   tell_witness();
@@ -937,7 +937,7 @@ void NodeCore::sample_rate() {
   if (is_store_away || drain_.is_running() || cluster_->awaits_long_lease()) {
     names_.extend_waits();
   } else if (knows_names_) {
-    hosting_.ask_awaited_holders();
+    hosting_.locator().ask_awaited_holders();
   }
   if (knows_names_ && std::exchange(told_lease_, cluster_->lease()) != cluster_->lease()) {
     base::log(LogLevel::info, "node",

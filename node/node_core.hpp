@@ -270,8 +270,9 @@ class NodeCore final : public RouterListener {
   NamesAccess names_access_;
   DeathRegistry deaths_{system_.core().suspects(),
                         [this] { apply(cluster_->refresh_all(clock_.now())); }};
-  EnumRegistry enums_{config_.forget_enums,
-                      [this](registry::Settings change) { hosting_.set(std::move(change)); }};
+  EnumRegistry enums_{config_.forget_enums, [this](registry::Settings change) {
+                        hosting_.claims().set(std::move(change));
+                      }};
   /// Created in start(), when the address is known.
   std::optional<registry::Cluster> cluster_;
   base::TimePoint started_at_;

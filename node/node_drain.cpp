@@ -222,7 +222,7 @@ bool NodeDrain::has_all_answers() {
   }
   const bool is_patient = now() < began_at_ + std::min(answers_wait_max, parts_.timeout / 2);
   const auto can_arrive = [this](const std::string& name) {
-    const registry::Record* record = parts_.hosting.record_of(name);
+    const registry::Record* record = parts_.hosting.claims().record_of(name);
     return record == nullptr || registry::is_held(record->state);
   };
   const std::vector<std::string> awaited =
@@ -332,7 +332,8 @@ void NodeDrain::on_node_ending() {
 }
 
 bool NodeDrain::awaits_stopping_jobs() {
-  return runs().awaits_processes() || (!is_node_ending_ && parts_.hosting.awaits_stopped_jobs());
+  return runs().awaits_processes() ||
+         (!is_node_ending_ && parts_.hosting.drainer().awaits_stopped_jobs());
 }
 
 void NodeDrain::finish() {

@@ -40,7 +40,7 @@ class NodeDrain {
   };
 
   explicit NodeDrain(Parts parts)
-      : parts_(std::move(parts)), course_(parts_.hosting.drain_course()) {}
+      : parts_(std::move(parts)), course_(parts_.hosting.drainer().course()) {}
 
   /// Names an actor that the leader of every cluster starts, so that it need not be handed over.
   void spare(std::string name) { spared_ = std::move(name); }

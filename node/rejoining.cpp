@@ -89,7 +89,7 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
 }
 
 void NodeCore::join_again_when_stopped() {
-  if (self_down_ && !hosting_.holds_slots()) {
+  if (self_down_ && hosting_.catalog().slots().empty()) {
     join_again();
   }
 }

@@ -196,8 +196,9 @@ class SimulatedMachines final : public Machines,
         // With 20 KB a window has one job. The batch of a burst would then outlast the run.
         budget.set_limit(Scenario::has_bursts(world.seed()) ? 400'000 : 20'000);
       }
-      met["senders that sleep"] += world.node(name).core().hosting().waiting_lists();
-      met["batches that expire asleep"] += world.node(name).core().hosting().expiry().deleted;
+      met["senders that sleep"] += world.node(name).core().hosting().waker().lists().size();
+      met["batches that expire asleep"] +=
+          world.node(name).core().hosting().waker().expiry().deleted;
     }
     met["a tiny budget"] += has_tiny_budget ? 1 : 0;
   }

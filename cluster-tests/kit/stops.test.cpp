@@ -52,7 +52,8 @@ TEST(EarlyStops, ReachAnActorWhoseSlotHasJustBeenClaimed) {
     int stopped = 0;
     const auto prepare = [&](Node& node) {
       const std::function<void(const AnyRef&)> look = [&, &own = node](const AnyRef& who) {
-        const registry::Record* const slot = own.core().hosting().record_of(who.address().name);
+        const registry::Record* const slot =
+            own.core().hosting().claims().record_of(who.address().name);
         early +=
             is_by_name && (slot == nullptr || slot->state != registry::NameState::bound) ? 1 : 0;
       };

@@ -241,7 +241,7 @@ class Site {
   [[nodiscard]] Names running() const { return {diary.running.begin(), diary.running.end()}; }
   /// The children of a name in the stored tree, in their order.
   Names stored(const std::string& parent = "app") {
-    const registry::Tree& tree = *any_node().core().hosting().tree_of("app");
+    const registry::Tree& tree = *any_node().core().hosting().trees().tree_of("app");
     Names names;
     for (const registry::TreeName& each : tree.names) {
       if (const auto* above = tree.parent_of(each.name);

@@ -80,8 +80,8 @@ class BatchExpiry : public WorldTest {
     world.run_for(100ms);
     node::Expirer::Figures all;
     for (const std::string& name : world.running()) {
-      all.deleted += world.node(name).core().hosting().expiry().deleted;
-      all.woken += world.node(name).core().hosting().expiry().woken;
+      all.deleted += world.node(name).core().hosting().waker().expiry().deleted;
+      all.woken += world.node(name).core().hosting().waker().expiry().woken;
     }
     return fmt::format("{} deleted, {} woken", all.deleted, all.woken);
   }

@@ -213,7 +213,7 @@ class Estate {
     world.run_for(1s);
   }
   const registry::Record& record_of(const std::string& name) {
-    return *world.node("n1").core().hosting().record_of(name);
+    return *world.node("n1").core().hosting().claims().record_of(name);
   }
   /// The text of that condition, or empty.
   std::string complaint_of(const std::string& node, const std::string& code = "starts_failing") {
@@ -249,7 +249,7 @@ TEST(FailingStarts, MoveTheirSlotsToOtherNodes) {
   EXPECT_NE(estate.complaint_of("n4"), "");
   EXPECT_EQ(estate.complaint_of("n1"), "");
   EXPECT_EQ(estate.complaint_of("n4", "crashing"), "") << "a drain is not needed";
-  EXPECT_EQ(estate.world.node("n4").core().hosting().moves_by_load(), 0U);
+  EXPECT_EQ(estate.world.node("n4").core().hosting().rebalancer().moves_by_load(), 0U);
   estate.world.run_for(70s);
   EXPECT_EQ(estate.finish(estate.ask_tenants(200))["failed"], 0) << "no slot goes back";
   EXPECT_EQ(estate.complaint_of("n4"), "");

@@ -98,7 +98,7 @@ class LastingWork : public WorldTest {
     const auto row = std::ranges::find(moves, "stall/*", &node::control::MoveRow::names);
     return row != moves.end() ? *row : node::control::MoveRow{};
   }
-  const std::string& pins() { return world.node("n1").core().hosting().pins(); }
+  const std::string& pins() { return world.node("n1").core().hosting().rebalancer().pins(); }
   bool reports_pins_within(base::Duration time) {
     return world.run_until([this] { return !pins().empty(); }, time);
   }
@@ -233,7 +233,7 @@ TEST_F(LastingWork, WorkThatHasEndedKeepsNoBusyActorOnAnOverloadedNode) {
     }
     world.run_for(100ms);
   }
-  EXPECT_GT(world.node("n1").core().hosting().moves_by_load(), 0U);
+  EXPECT_GT(world.node("n1").core().hosting().rebalancer().moves_by_load(), 0U);
 }
 
 TEST_F(LastingWork, AHandlerThatOutlastsOneMoveIsNoCondition) {

@@ -177,8 +177,8 @@ TEST_F(Operating, AFewPinsAreNoCondition) {
   wake(600);
   wake(20, {.sets_timer = true});
   world.start("n3");
-  EXPECT_FALSE(
-      world.run_until([&] { return !world.node("n1").core().hosting().pins().empty(); }, 20s));
+  EXPECT_FALSE(world.run_until(
+      [&] { return !world.node("n1").core().hosting().rebalancer().pins().empty(); }, 20s));
   EXPECT_GT(awake_on("n1"), 0);
 }
 

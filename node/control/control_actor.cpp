@@ -157,10 +157,6 @@ base::Result<base::Bytes> published_body(const Kinds& kinds, const control::Publ
   return body.value_or(request.body);
 }
 
-std::function<void()> confirmation(actors::ReplyTo<bool> reply) {
-  return [shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] { shared->send(true); };
-}
-
 template <class Reply>
 StateAnswer<Reply> answering(actors::ReplyTo<Reply> reply) {
   auto shared = std::make_shared<actors::ReplyTo<Reply>>(std::move(reply));
@@ -439,10 +435,11 @@ void ControlActor::on(const control::RemoveNode& message,
   if (lost == all.end()) {
     refuse(Errc::not_found, "no node '" + message.node + "' is down; drain one that runs");
   }
-  core_->hosting().set(core_->lost_nodes().remove(message.node),
-                       [node = *lost, done = answering(std::move(reply))](const auto& stored) {
-                         done(stored.ok() ? base::Result<control::LostNode>{node} : stored.error());
-                       });
+  core_->hosting().claims().set(
+      core_->lost_nodes().remove(message.node),
+      [node = *lost, done = answering(std::move(reply))](const auto& stored) {
+        done(stored.ok() ? base::Result<control::LostNode>{node} : stored.error());
+      });
 }
 
 Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
@@ -451,8 +448,8 @@ Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
   reply.moves_pinned = message.moves_pinned;
   if (message.here) {
     const actors::Channel<std::vector<control::MoveRow>> planned{1};
-    core_->hosting().plan_moves([planned](auto moves) { (void)planned.try_send(std::move(moves)); },
-                                message.moves_pinned);
+    const auto take = [planned](auto moves) { (void)planned.try_send(std::move(moves)); };
+    core_->tasks().spawn(core_->hosting().plan_moves(take, message.moves_pinned));
     auto moves = co_await planned.receive();
     reply.moves = std::move(*moves);
     if (!message.is_dry_run) {
@@ -774,7 +771,7 @@ void ControlActor::on(const FenceBatches& message) {
 
 void ControlActor::wake(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
-    core_->hosting().wake(name);
+    core_->hosting().waker().wake(name);
   }
 }
 
@@ -790,17 +787,17 @@ void ControlActor::on(const control::Publish& message, actors::ReplyTo<control::
 }
 
 void ControlActor::on(const PassMessages& message, actors::ReplyTo<bool> reply) {
-  core_->hosting().on(message, confirmation(std::move(reply)));
+  core_->hosting().handover().on(message, std::bind_front(answering(std::move(reply)), true));
 }
 
 void ControlActor::on(const HoldMessages& message, actors::ReplyTo<bool> reply) {
-  core_->hosting().on(message, confirmation(std::move(reply)));
+  core_->hosting().handover().on(message, std::bind_front(answering(std::move(reply)), true));
 }
 
 void ControlActor::on(const EndActivation& message, actors::ReplyTo<bool> reply) {
-  auto shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply));
-  core_->hosting().on(message, shared->deadline(),
-                      [shared](bool was_active) { shared->send(was_active); });
+  const base::TimePoint deadline = reply.deadline();
+  core_->hosting().commands().on(message, deadline, now() + NameCommands::record_wait_max,
+                                 answering(std::move(reply)));
 }
 
 void ControlActor::on(const CountJobs& message, actors::ReplyTo<JobCount> reply) {

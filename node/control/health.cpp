@@ -123,14 +123,14 @@ CapacityFigures NodeCore::note_capacity() {
   Overload::Signs signs{.shed_kind = std::string{actors::kind_name(shedder.last_kind())},
                         .load = own.load,
                         .overloaded_seconds = own.overloaded_seconds,
-                        .memory_refusal = hosting_.memory_refusal()};
-  const Expirer::Figures expiry = hosting_.expiry();
+                        .memory_refusal = hosting_.pacer().refusal()};
+  const Expirer::Figures expiry = hosting_.waker().expiry();
   CapacityFigures figures{.load = own.load,
                           .memory_bound = hosting_.evictor().bound(),
                           .memory_used = hosting_.evictor().used(),
                           .evictions = hosting_.evictor().evictions(),
-                          .moves_by_load = hosting_.moves_by_load(),
-                          .waiting_lists = hosting_.waiting_lists(),
+                          .moves_by_load = hosting_.rebalancer().moves_by_load(),
+                          .waiting_lists = hosting_.waker().lists().size(),
                           .expiry_deletions = expiry.deleted,
                           .expiry_wakes = expiry.woken,
                           .expiry_lag_seconds = std::chrono::duration<double>{expiry.lag}.count()};
@@ -205,9 +205,9 @@ void NodeCore::note_conditions() {
                     .shortage = system_.core().runs().shortage()};
   using enum ConditionCode;
   auto& texts = symptoms.texts;
-  texts[pinned] = hosting_.pins();
+  texts[pinned] = hosting_.rebalancer().pins();
   texts[starts_failing] = hosting_.failing_slots().text();
-  texts[names_down] = hosting_.down_names();
+  texts[names_down] = hosting_.down_names().report();
   crashes_.poll(system_.core().observer().events(), clock_.now());
   texts[crashing] = crashes_.text(id().name);
   unreadable_.poll(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
@@ -301,7 +301,7 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   }
   add_work_figures(snapshot, watch_->queue_counts(), system_.core().observer().work(),
                    clock_.wall_now());
-  snapshot.rules = hosting_.rules().all();
+  snapshot.rules = system_.core().runs().rules().all();
   snapshot.time = clock_.wall_now();
   snapshot.kinds.try_emplace(actors::other_kind);
   snapshot.deliveries_waiting = system_.core().ledger().waiting_deliveries();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "actors/coroutine/channel.hpp"
+#include "actors/jobs/run_tracker.hpp"
 #include "actors/observe/pool_names.hpp"
 #include "actors/observe/work_counters.hpp"
 #include "actors/pool/any_pool.hpp"
@@ -90,7 +91,7 @@ std::function<void()> make_pool_namer(NodeCore& core) {
     }
     Names all = external;
     // Alerts match a pause with the counts by their label, so both need the same one.
-    for (const auto& [pool, rule] : core.hosting().rules().all()) {
+    for (const auto& [pool, rule] : core.system().core().runs().rules().all()) {
       if (registry::host_of(pool, hosted).empty()) {
         all.insert(pool);
       }

@@ -32,7 +32,7 @@ control::TreeRow row_of(NodeCore& core, const registry::TreeName& name) {
   row.name = name.name;
   row.wanted = wanted(name);
   row.why = name.failure;
-  const registry::Record* record = core.hosting().record_of(name.name);
+  const registry::Record* record = core.hosting().claims().record_of(name.name);
   const bool is_held = record != nullptr && registry::is_held(record->state);
   if (name.want == registry::Want::gone && name.has_ended()) {
     row.state = "stopped";
@@ -45,11 +45,11 @@ control::TreeRow row_of(NodeCore& core, const registry::TreeName& name) {
   } else {
     row.node = record->holder.name;
     row.state = "starting";
-    row.why = core.hosting().obstacle_of(name.name);
+    row.why = core.hosting().down_names().obstacle_of(name.name);
     if (row.why.empty() && name.origin == registry::TreeOrigin::left_over) {
       row.why = "left over: its parent's on_start() no longer starts it";
     }
-    if (const base::TimePoint since = core.hosting().runs_since(name.name);
+    if (const base::TimePoint since = core.hosting().trees().runs_since(name.name);
         since > base::TimePoint{}) {
       row.state = "running";
       row.since_ms = (core.clock().now() - since) / std::chrono::milliseconds{1};
@@ -64,13 +64,13 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
   check_joined();
   control::TreeReply reply;
   if (message.name.empty()) {
-    const auto& trees = core_->hosting().trees();
+    const auto& trees = core_->hosting().trees().all();
     for (auto at = trees.begin(); at != trees.end() && reply.names.size() < tree_rows_max; ++at) {
       for (const registry::TreeName& name : at->second.names) {
         reply.names.push_back(row_of(*core_, name));
       }
     }
-  } else if (const registry::Tree* tree = core_->hosting().tree_of(message.name)) {
+  } else if (const registry::Tree* tree = core_->hosting().trees().tree_of(message.name)) {
     for (const registry::TreeName& name : tree->names) {
       if (name.name == message.name || registry::is_below(name.name, message.name)) {
         reply.names.push_back(row_of(*core_, name));
@@ -135,7 +135,7 @@ actors::Task<std::string> ControlActor::await_start(std::string name, base::Time
   for (bool is_last = false; !is_last;) {
     co_await delay(start_poll);
     is_last = now() >= end;
-    const registry::Record* const slot = hosting.record_of(name);
+    const registry::Record* const slot = hosting.claims().record_of(name);
     if (slot == nullptr || !registry::is_held(slot->state)) {
       continue;
     }
@@ -154,16 +154,17 @@ actors::Task<std::string> ControlActor::await_start(std::string name, base::Time
       failure = "'" + name + "' does not answer, so its start may not have ended";
     }
   }
-  if (!failure.empty() || !hosting.is_started(name)) {  // it may have run, and stopped its name
+  if (!failure.empty() ||
+      !hosting.down_names().is_started(name)) {  // it may have run, and stopped its name
     co_return failure;
   }
-  const std::string obstacle = hosting.obstacle_of(name);
+  const std::string obstacle = hosting.down_names().obstacle_of(name);
   co_return "'" + name + "' has not started: " +
       (obstacle.empty() ? "`troupe why` tells what it waits for" : obstacle);
 }
 
 std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string& name) {
-  const registry::Tree* tree = core.hosting().tree_of(name);
+  const registry::Tree* tree = core.hosting().trees().tree_of(name);
   const registry::TreeName* found = tree == nullptr ? nullptr : tree->find(name);
   const bool is_given_up = found != nullptr && !found->failure.empty();
   const bool rests = tree != nullptr && (is_given_up || tree->is_stopped(name));
@@ -172,7 +173,7 @@ std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string&
       !rests && core.knows_names() &&
       (found != nullptr || (tree != nullptr && tree->names.size() >= registry::Tree::names_max) ||
        core.hosting().status(name).state == NameStatus::State::unknown);
-  const std::string obstacle = may_wait ? core.hosting().obstacle_of(name) : "";
+  const std::string obstacle = may_wait ? core.hosting().down_names().obstacle_of(name) : "";
   if (!rests && obstacle.empty()) {
     return std::nullopt;
   }

@@ -184,7 +184,7 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
     add_busy_actors(core, actor, reply);
   }
   detail::conclude(reply);
-  if (const std::string obstacle = actor ? "" : core.hosting().obstacle_of(where.name);
+  if (const std::string obstacle = actor ? "" : core.hosting().down_names().obstacle_of(where.name);
       !obstacle.empty()) {
     reply.verdict = "it is started, but " + obstacle;
   }

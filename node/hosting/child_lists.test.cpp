@@ -48,7 +48,7 @@ class ChildListsTest : public WithHosting {
   /// "?" marks a child that is left over.
   [[nodiscard]] std::string stored() const {
     std::string text;
-    for (const registry::TreeName& each : hosting.tree_of("solo")->names) {
+    for (const registry::TreeName& each : hosting.trees().tree_of("solo")->names) {
       text += each.name + (each.origin == registry::TreeOrigin::left_over ? "? " : " ");
     }
     return text;

@@ -68,7 +68,7 @@ class Claims {
   /// `done` may be empty. An event that was lost keeps its request when it is noted again.
   void note(registry::TreeEvent event, Done done = nullptr, Origin origin = {});
   /// See registry::Cluster::set().
-  void set(registry::Settings change, Done done);
+  void set(registry::Settings change, Done done = [](const auto& /*unused*/) {});
 
   void report_bound(const std::string& slot, std::uint64_t epoch, base::ActorId actor);
   void report_failed(const std::string& slot, std::uint64_t epoch, const std::string& why);

@@ -14,15 +14,15 @@ TEST_F(DownNamesTest, ReportOnlyStartedNamesThatAreDownAndBoundTheirText) {
   }
   for (int second = 0; second < 60; ++second) {
     run_for(1s);
-    ASSERT_EQ(hosting.down_names(), "");
+    ASSERT_EQ(hosting.down_names().report(), "");
   }
   run_for(3s);
-  const std::string text = hosting.down_names();
+  const std::string text = hosting.down_names().report();
   EXPECT_NE(text.find("'lost0' (no node hosts it)"), std::string::npos) << text;
   EXPECT_NE(text.find(", and 2 more"), std::string::npos) << text;
   EXPECT_EQ(text.find("solo"), std::string::npos) << text;
-  EXPECT_EQ(hosting.obstacle_of("lost0"), "no node hosts it");
-  EXPECT_EQ(hosting.obstacle_of("never-started"), "");
+  EXPECT_EQ(hosting.down_names().obstacle_of("lost0"), "no node hosts it");
+  EXPECT_EQ(hosting.down_names().obstacle_of("never-started"), "");
 }
 
 }  // namespace

@@ -220,7 +220,7 @@ class WithHosting : public LoneNode {
   /// The steps of NodeDrain::drain() before it tells the cluster.
   void drain(base::Duration time) { tasks.spawn(drain_slots(time)); }
   Task<> drain_slots(base::Duration time) {
-    hosting.drain_course().enter(DrainPhase::announced);
+    hosting.drainer().course().enter(DrainPhase::announced);
     Drainer& slots = hosting.begin_drain(time);
     if (co_await slots.await_turn()) {
       co_await slots.finish_handlers();
