@@ -121,6 +121,13 @@ std::string unknown_name(NodeCore& core, const std::string& name) {
          " nodes asked)" + (hint.empty() ? "" : "; " + hint);
 }
 
+NamesStore& names_store_of(NodeCore& core) {
+  if (core.names_access().own() == nullptr) {
+    throw Refusal{"this node cannot reach the store of names", Errc::unavailable};
+  }
+  return *core.names_access().own();
+}
+
 template <class T>
 T value_or_refuse(base::Result<T> result) {
   if (!result.ok()) {
@@ -813,27 +820,13 @@ void ControlActor::on(const AskNames& message, actors::ReplyTo<registry::StoreAn
     reply.refuse("malformed", Errc::invalid_argument);
     return;
   }
-  auto shared = std::make_shared<actors::ReplyTo<registry::StoreAnswer>>(std::move(reply));
-  const bool is_asked = core_->names_access().ask_for(
-      message.life, message.request,
-      [shared](registry::StoreAnswer answer) { shared->send(std::move(answer)); });
-  if (!is_asked) {
-    shared->refuse("this node cannot reach the store of names", Errc::unavailable);
-  }
+  NamesStore& store = names_store_of(*core_);
+  store.ask(message.life, message.request, answering(std::move(reply)));
 }
 
 void ControlActor::on(const SyncNames& /*message*/, actors::ReplyTo<std::uint64_t> reply) {
-  auto shared = std::make_shared<actors::ReplyTo<std::uint64_t>>(std::move(reply));
-  const bool is_asked = core_->names_access().sync_for_member([shared](const auto& boot) {
-    if (boot) {
-      shared->send(boot.value());
-    } else {
-      shared->refuse(boot.error().text(), Errc::unavailable);
-    }
-  });
-  if (!is_asked) {
-    shared->refuse("this node cannot reach the store of names", Errc::unavailable);
-  }
+  NamesStore& store = names_store_of(*core_);
+  store.sync(answering(std::move(reply)));
 }
 
 }  // namespace troupe::node

@@ -171,7 +171,7 @@ base::Result<void> ClusterStore::open_temporary() {
 }
 
 base::Result<void> ClusterStore::open_folder(const std::string& folder) {
-  const auto read = try_read_store_id(folder);
+  const auto read = read_store_id(folder);
   if (!read) {
     return read.error();
   }
@@ -237,7 +237,7 @@ bool ClusterStore::is_database() const {
 std::string ClusterStore::folder_of(const StoreId& store) const {
   for (const std::string& folder : {store.folder, own_.folder}) {
     // The log of names is opened once in a life. A failed read must not take it from this node.
-    if (const auto id = try_read_store_id(folder);
+    if (const auto id = read_store_id(folder);
         id ? *id == store : folder == own_.folder && store == own_) {
       return folder;
     }

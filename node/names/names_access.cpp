@@ -60,15 +60,6 @@ void NamesAccess::ask(registry::StoreRequest request) {
   });
 }
 
-bool NamesAccess::ask_for(const base::NodeId& life, registry::StoreRequest request,
-                          NamesStore::Answered done) {
-  if (own_ == nullptr) {
-    return false;
-  }
-  own_->ask(life, std::move(request), std::move(done));
-  return true;
-}
-
 void NamesAccess::on_answer(const registry::StoreAnswer& answer) {
   if (answer.life == life_ && answer.ended == 0) {
     boot_ = answer.boot;
@@ -82,13 +73,6 @@ void NamesAccess::when_synced(std::function<void(bool is_kept)> done) {
   if (sync_waits_.size() == 1) {
     parts_.loop.post([this] { begin_sync(); });  // one answer may end many orders
   }
-}
-
-bool NamesAccess::sync_for_member(NamesStore::Synced done) {
-  if (own_ != nullptr) {
-    own_->sync(std::move(done));
-  }
-  return own_ != nullptr;
 }
 
 void NamesAccess::begin_sync() {

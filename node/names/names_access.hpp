@@ -23,7 +23,7 @@ struct AskNames {
   TROUPE_MESSAGE(AskNames, life, request)
 };
 
-/// Between the same two nodes: see NamesStore::sync(). Refused: unavailable.
+/// Between the same two nodes: see NamesStore::sync(). Refused if that fails.
 struct SyncNames {
   using Reply = std::uint64_t;
   TROUPE_MESSAGE(SyncNames)
@@ -54,14 +54,11 @@ class NamesAccess {
   /// This life is over, and its named actors have ended. Others may prove that now.
   void leave();
   void ask(registry::StoreRequest request);
-  /// Asks for another node. Returns false if this process cannot reach the store.
-  [[nodiscard]] bool ask_for(const base::NodeId& life, registry::StoreRequest request,
-                             NamesStore::Answered done);
   /// Calls `done` when all answers so far outlive a power cut, or with false if the store has gone
   /// back meanwhile. Waits as long as the disk fails, also into the node's next life.
   void when_synced(std::function<void(bool is_kept)> done);
-  /// Syncs for another node. Returns false if this process cannot reach the store.
-  [[nodiscard]] bool sync_for_member(NamesStore::Synced done);
+  /// For the requests of other nodes. Null if this process cannot reach the store.
+  [[nodiscard]] NamesStore* own() const { return own_.get(); }
 
   [[nodiscard]] const registry::StoreId& store() const { return store_; }
   /// Where the store is, for a person. Empty before enter().

@@ -45,7 +45,7 @@ bool was_used(const StoreId& store) {
 
 /// The path of format 1 is absolute, and is wrong after --data was copied or moved.
 LastStore last_store_of_format_1(const std::string& path, const std::optional<StoreId>& inside) {
-  std::optional<StoreId> id = read_store_id(path);
+  std::optional<StoreId> id = read_store_id(path).value_or(std::nullopt);
   if (inside && (id ? id == inside : was_used(*inside) && path.ends_with("/store"))) {
     id = inside;
   }
@@ -68,11 +68,7 @@ std::string how_to_change_store(const std::string& data) {
                             "/last-store";
 }
 
-std::optional<StoreId> read_store_id(const std::string& folder) {
-  return try_read_store_id(folder).value_or(std::nullopt);
-}
-
-base::Result<std::optional<StoreId>> try_read_store_id(const std::string& folder) {
+base::Result<std::optional<StoreId>> read_store_id(const std::string& folder) {
   const auto text = folder.empty() ? std::string{} : read_identity_file(folder + "/id");
   if (!text) {
     return text.error();
@@ -99,7 +95,7 @@ base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed)
     return base::Error{base::Errc::unavailable,
                        "the folder " + folder + " cannot be written: " + written.error().context};
   }
-  const auto read = try_read_store_id(folder);
+  const auto read = read_store_id(folder);
   if (!read) {
     return read.error();
   }
@@ -145,7 +141,8 @@ base::Result<std::optional<LastStore>> read_last_store(const std::string& data) 
   LastStore last;
   std::getline(file, last.folder);
   if (last.folder.starts_with('/') && file.peek() == EOF) {
-    last = last_store_of_format_1(last.folder, read_store_id(root / "store"));
+    last =
+        last_store_of_format_1(last.folder, read_store_id(root / "store").value_or(std::nullopt));
     return is_temporary(last.id) ? std::nullopt : std::optional{last};
   }
   if (!std::getline(file >> last.id.founded >> last.id.number >> std::ws, last.id.folder)) {

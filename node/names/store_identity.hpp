@@ -15,10 +15,8 @@ namespace troupe::node {
 /// How an operator lets a node with this --data take another store. Empty if it has no --data.
 [[nodiscard]] std::string how_to_change_store(const std::string& data);
 
-/// Empty if the folder has no store.
-[[nodiscard]] std::optional<registry::StoreId> read_store_id(const std::string& folder);
-/// The same, but it fails if the disk does: the folder may then have any store.
-[[nodiscard]] base::Result<std::optional<registry::StoreId>> try_read_store_id(
+/// Empty if the folder has no store. Fails if the disk does: the folder may then have any store.
+[[nodiscard]] base::Result<std::optional<registry::StoreId>> read_store_id(
     const std::string& folder);
 /// Founds a store in the folder, unless there is one. Of several processes, one succeeds.
 [[nodiscard]] base::Result<registry::StoreId> found_store(const std::string& folder,
