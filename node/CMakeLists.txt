@@ -26,7 +26,7 @@ troupe_module(node
     monitoring/busy_sampler.hpp monitoring/crash_watch.hpp monitoring/job_watch.hpp
     monitoring/load_rates.hpp
     migration/drain_phase.hpp migration/open_handlers.hpp migration/successors.hpp migration/last_mail.hpp
-    migration/mail_pass.hpp migration/mail_rule.hpp migration/slot_keeper.hpp
+    migration/mail_rule.hpp migration/slot_keeper.hpp
     monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
     monitoring/topic_listener.hpp monitoring/topic_ring.hpp monitoring/watch_actor.hpp
@@ -77,7 +77,7 @@ troupe_module(node
     migration/load_balancer.cpp migration/pinned_slots.cpp
     migration/rebalancer.cpp migration/offload_plan.cpp
     migration/failing_slots.cpp migration/last_mail.cpp
-    migration/mail_pass.cpp migration/mail_rule.cpp migration/slot_keeper.cpp
+    migration/mail_rule.cpp migration/slot_keeper.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_rates.cpp
     monitoring/merging.cpp monitoring/metrics.cpp monitoring/node_watch.cpp
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
