@@ -342,13 +342,9 @@ void Hosting::rebalance_now(bool moves_pinned) {
 
 void Hosting::on_members(const std::vector<registry::Member>& members) {
   hosted_.add(members);
-  follow_release(members);
+  parts_.system.core().set_release(registry::release_of(members));
   parts_.loop.post([this] { commands_.resume(); });
   kind_changes_.poll_soon();
-}
-
-void Hosting::follow_release(const std::vector<registry::Member>& members) {
-  parts_.system.core().set_release(registry::release_of(members));
 }
 
 void Hosting::on_returned(const base::NodeId& holder) {
@@ -505,22 +501,23 @@ void Hosting::reset() {
 
 // Queries.
 
-NameStatus Hosting::status(const std::string& name) const {
-  using State = NameStatus::State;
+std::optional<control::NameRow> Hosting::status(const std::string& name) const {
   const NameLocation location = claims_.location_of(name);
   const registry::Record* record = claims_.cluster().find(location.slot);
-  const bool is_bound = record != nullptr && record->state == NameState::bound;
   if (location.is_single && record != nullptr) {
-    return {is_bound ? State::running : State::starting, row_of(*record)};
+    return row_of(*record);
   }
   const base::ActorId actor = catalog_.actor_of(name);
-  const bool has_node = is_bound || (actor && record != nullptr);
-  return {actor                                                ? State::running
-          : location.kind.empty()                              ? State::unknown
-          : is_bound && record->holder != parts_.system.node() ? State::elsewhere
-                                                               : State::asleep,
-          {name, location.kind, has_node ? record->holder.name : "", has_node ? record->epoch : 0,
-           actor.value, actor ? "running" : "asleep"}};
+  if (!actor && location.kind.empty()) {
+    return std::nullopt;
+  }
+  const bool has_node = record != nullptr && (actor || record->state == NameState::bound);
+  return control::NameRow{name,
+                          location.kind,
+                          has_node ? record->holder.name : "",
+                          has_node ? record->epoch : 0,
+                          actor.value,
+                          actor ? "running" : "asleep"};
 }
 
 control::ListReply Hosting::list_singles(const control::List& request) const {
@@ -585,14 +582,6 @@ std::string Hosting::name_of(base::ActorId actor) const {
   const auto found =
       std::ranges::find_if(all, [&](const auto& each) { return each.second.actor == actor; });
   return actor && found != all.end() ? found->first : "";
-}
-
-std::optional<control::KindRow> Hosting::describe_holder(const std::string& name) const {
-  const Catalog::Slot* slot = catalog_.find_slot(name);
-  if (slot == nullptr || slot->own_type == nullptr) {
-    return std::nullopt;
-  }
-  return detail::describe(slot->kind, actors::public_part_of(slot->own_type->protocol));
 }
 
 }  // namespace troupe::node

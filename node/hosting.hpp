@@ -22,19 +22,6 @@
 
 namespace troupe::node {
 
-/// What this node knows of a name.
-struct NameStatus {
-  enum class State : std::uint8_t {
-    unknown,    ///< it has no record, and nothing hosts it
-    asleep,     ///< the next message starts it
-    elsewhere,  ///< `row.node` holds its slot, and knows whether its actor runs
-    starting,
-    running,
-  };
-  State state = State::unknown;
-  control::NameRow row;  ///< for a reply
-};
-
 /// Runs the named actors of a node. It owns the classes of hosting/, sleep/ and migration/, and
 /// does what needs several of them.
 ///
@@ -79,15 +66,13 @@ class Hosting {
 
   // Cluster thread.
   void on_members(const std::vector<registry::Member>& members);
-  /// The part of on_members() for which nodes that are still joining count too.
-  void follow_release(const std::vector<registry::Member>& members);
   /// The names that this node holds lead to its new link.
   void on_returned(const base::NodeId& holder);
   /// The node knows the names of its cluster.
   void on_ready();
   void on_event(const registry::Event& event);
   /// Erases a stored state while no actor can start with it. Fails with already_exists if one runs,
-  /// and with unavailable while its slot moves. Not for a name that is `elsewhere`.
+  /// and with unavailable while its slot moves. Not for a slot of another node.
   /// The result says whether the state had unfinished work.
   using Erased = std::function<void(const base::Result<bool>&)>;
   void erase_state(const std::string& name, const Erased& done) { replace_state(name, {}, done); }
@@ -115,7 +100,9 @@ class Hosting {
   /// Other nodes have all slots now, and this one joins again.
   void reset();
 
-  [[nodiscard]] NameStatus status(const std::string& name) const;
+  /// Empty if the name has no record, and nothing hosts it. A name of a pattern is "asleep" also if
+  /// another node holds its slot, because only that node knows whether its actor runs.
+  [[nodiscard]] std::optional<control::NameRow> status(const std::string& name) const;
   /// The names without "*" that this node holds.
   [[nodiscard]] std::vector<std::string> held_names() const;
   /// The actors of one slot that another node can go on with.
@@ -134,8 +121,6 @@ class Hosting {
   [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
   /// The name of an actor of this node, or empty.
   [[nodiscard]] std::string name_of(base::ActorId actor) const;
-  /// The messages of a named actor that this node's program has spawned.
-  [[nodiscard]] std::optional<control::KindRow> describe_holder(const std::string& name) const;
 
   [[nodiscard]] Claims& claims() { return claims_; }
   [[nodiscard]] const Catalog& catalog() const { return catalog_; }

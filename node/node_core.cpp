@@ -558,7 +558,8 @@ void NodeCore::apply(registry::Effects effects) {
       next.events.clear();
     }
     if (next.have_members_changed && has_joined_) {
-      hosting_.follow_release(cluster_->members());
+      // Nodes that are still joining count too, and no event tells of them.
+      system_.core().set_release(registry::release_of(cluster_->members()));
     }
     for (const registry::Send& send : next.sends) {
       if (const std::shared_ptr<RemoteSink> sink = router_.find(send.to)) {

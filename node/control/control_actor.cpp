@@ -205,8 +205,8 @@ void ControlActor::check_joined() const {
 
 control::NameRow ControlActor::find_name(const std::string& name) const {
   check_joined();
-  if (NameStatus status = core_->hosting().status(name); status.state != NameStatus::State::unknown) {
-    return std::move(status.row);
+  if (auto row = core_->hosting().status(name)) {
+    return std::move(*row);
   }
   refuse(Errc::not_found, unknown_name(*core_, name));
 }
@@ -238,12 +238,10 @@ std::vector<std::string> ControlActor::node_names() const {
 }
 
 std::string ControlActor::other_holder(const std::string& name) const {
-  const NameStatus status = core_->hosting().status(name);
+  const control::NameRow row = core_->hosting().status(name).value_or(control::NameRow{});
   // The holder may be an earlier life of this node. A request that is passed on by that name would
   // come back here without end.
-  const bool is_other =
-      status.state == NameStatus::State::elsewhere && status.row.node != system().node().name;
-  return is_other ? status.row.node : std::string{};
+  return row.state == "asleep" && row.node != system().node().name ? row.node : std::string{};
 }
 
 Task<control::StatusReply> ControlActor::on(control::Status) {
@@ -353,8 +351,9 @@ Task<control::DescribeReply> ControlActor::on(control::Describe message) {
       co_return std::move(told).value();
     }
   }
-  if (const auto own = core_->hosting().describe_holder(message.name)) {
-    reply.kind = *own;
+  if (const Catalog::Slot* slot = core_->hosting().catalog().find_slot(message.name);
+      slot != nullptr && slot->own_type != nullptr) {
+    reply.kind = detail::describe(slot->kind, actors::public_part_of(slot->own_type->protocol));
     co_return reply;
   }
   if (const auto kind = core_->kinds().find(reply.where.kind)) {
@@ -522,7 +521,7 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
   std::set<std::string> seen{message.name};
   std::string next = is_alone ? "" : reply.waits_for;
   while (!next.empty() && reply.chain.size() < awaited_max && seen.insert(next).second &&
-         core_->hosting().status(next).state != NameStatus::State::unknown) {
+         core_->hosting().status(next)) {
     try {
       auto following = explain_one({.name = next, .is_alone = true});
       const control::WhyReply link = co_await std::move(following);
@@ -614,7 +613,7 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   }
   const bool is_passed_on = message.where.actor != 0;
   if (!is_passed_on && message.name != control::actor_name && core_->knows_names() &&
-      core_->hosting().status(message.name).state == NameStatus::State::unknown) {
+      !core_->hosting().status(message.name)) {
     auto end = co_await find_end(message.name);
     if (end) {
       co_return std::move(*end);

@@ -172,7 +172,7 @@ std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string&
   const bool may_wait =
       !rests && core.knows_names() &&
       (found != nullptr || (tree != nullptr && tree->names.size() >= registry::Tree::names_max) ||
-       core.hosting().status(name).state == NameStatus::State::unknown);
+       !core.hosting().status(name));
   const std::string obstacle = may_wait ? core.hosting().down_names().obstacle_of(name) : "";
   if (!rests && obstacle.empty()) {
     return std::nullopt;

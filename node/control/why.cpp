@@ -206,7 +206,7 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
 std::optional<control::WhyReply> explain_ban(NodeCore& core, const std::string& name) {
   for (const actors::Ban& ban : core.system().core().suspects().bans_of(name)) {
     const bool is_given_up = ban.scope == actors::Ban::Scope::start && ban.death.child.empty();
-    if (is_given_up || core.hosting().status(name).state == NameStatus::State::unknown) {
+    if (is_given_up || !core.hosting().status(name)) {
       control::WhyReply reply;
       reply.where.name = name;
       reply.where.kind = core.hosting().host_of(name);
