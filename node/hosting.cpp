@@ -473,14 +473,6 @@ void Hosting::begin_handover() {
   waker_.stop();  // until now, the reminders of the kinds that work on came here
 }
 
-std::map<std::string, std::uint32_t> Hosting::cut_off() const {
-  std::map<std::string, std::uint32_t> all = drainer_.cut_off();
-  for (const std::string& name : catalog_.not_resumed()) {
-    ++all[name];
-  }
-  return all;
-}
-
 void Hosting::close() {
   waker_.stop();
   rebalancer_.stop();

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -89,12 +88,6 @@ class Hosting {
   /// These two add to the steps of Drainer that have their names.
   Drainer& begin_drain(base::Duration time);
   void begin_handover();
-  /// Whether a node that has given its slots away still has to pass on messages or commands.
-  [[nodiscard]] bool is_handing_over() {
-    return handover_.owes_messages() || commands_.is_busy() || claims_.awaits_sync();
-  }
-  /// By name: the handlers that a drain has cut off, and one for a timer or watch that it has lost.
-  [[nodiscard]] std::map<std::string, std::uint32_t> cut_off() const;
   /// The node has left or ends. Nothing starts any more, and all waits for names end.
   void close();
   /// Other nodes have all slots now, and this one joins again.

@@ -158,21 +158,6 @@ Hosting::Parts NodeCore::parts_of_hosting() {
           may_delete_batch};
 }
 
-NodeDrain::Parts NodeCore::parts_of_drain() {
-  return {.loop = loop_,
-          .system = system_,
-          .names = names_,
-          .router = router_,
-          .crews = crews_,
-          .hosting = hosting_,
-          .cluster = [this]() -> registry::Cluster& { return *cluster_; },
-          .apply = [this](registry::Effects effects) { apply(std::move(effects)); },
-          .is_store_temporary = [this] { return is_temporary(names_access_.store()); },
-          .on_announced = [this] { note_conditions(); },
-          .on_left = [this] { tell_witness(); },
-          .timeout = config_.drain_timeout};
-}
-
 std::unique_ptr<NodeWatch> NodeCore::make_watch() {
   const auto peers = [this] {
     std::vector<NodeWatch::Peer> all;

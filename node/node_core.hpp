@@ -147,6 +147,10 @@ class NodeCore final : public RouterListener {
   void take_report(const control::ReportDeath& report);
   /// Whether this node gets no new names.
   void cordon(bool is_cordoned) { apply(cluster_->cordon(is_cordoned, clock_.now())); }
+  /// These two tell the cluster of the steps of a drain.
+  void announce_leaving() { apply(cluster_->leave(clock_.now())); }
+  void depart() { apply(cluster_->depart(clock_.now())); }
+  void tell_witness();
   /// The store of actors with TROUPE_STATE, which is opened now if it was not yet. Null if this
   /// node has none.
   [[nodiscard]] base::Result<base::StateStore*> states();
@@ -193,7 +197,6 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
   [[nodiscard]] registry::Self self() const;
   [[nodiscard]] Hosting::Parts parts_of_hosting();
-  [[nodiscard]] NodeDrain::Parts parts_of_drain();
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
   [[nodiscard]] std::unique_ptr<ScheduleSweep> make_schedule_sweep();
   [[nodiscard]] std::shared_ptr<ScheduleWatch> make_schedule_watch();
@@ -226,7 +229,6 @@ class NodeCore final : public RouterListener {
   }
   void cut(const base::NodeId& peer, const std::string& reason);
   void sample_rate();
-  void tell_witness();
   [[nodiscard]] OwnLoad own_load() const;
   [[nodiscard]] CapacityFigures note_capacity();
   /// Why the named actors of this node pause, as a sentence. Empty if they do not.
@@ -254,7 +256,7 @@ class NodeCore final : public RouterListener {
   ClusterTasks tasks_{loop_, system_};
   Crews crews_;
   Hosting hosting_;
-  NodeDrain drain_{parts_of_drain()};
+  NodeDrain drain_{*this};
   actors::Topics topics_;
   registry::ClusterOptions cluster_options_ = parts_.cluster;
   std::set<std::string> own_addresses_;  ///< seeds that turned out to be this node

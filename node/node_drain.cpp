@@ -19,6 +19,7 @@
 #include "base/log.hpp"
 #include "jobs/batch/batch_actor.hpp"
 #include "jobs/schedule/schedule_actor.hpp"
+#include "node/node_core.hpp"
 #include "node/routing/client_gate.hpp"
 #include "protocol/batch_protocol.hpp"
 
@@ -99,6 +100,9 @@ void add_debts(std::map<std::string, std::uint32_t>& cut_off, const ClientAsks::
 
 }  // namespace
 
+NodeDrain::NodeDrain(NodeCore& core)
+    : core_(core), system_(core.system()), hosting_(core.hosting()), tasks_(core.tasks()) {}
+
 void NodeDrain::begin(const Left& done) {
   if (const auto before = departure()) {
     done(*before);
@@ -114,9 +118,9 @@ Task<> NodeDrain::drain() {
   // 1. The node is not ready any more, and sends its clients on. At the timeout it departs from
   //    any step.
   announce();
-  const base::Duration time = parts_.timeout;
-  (void)parts_.system.timers().add(began_at_ + time, [this] { finish(); });
-  Drainer& slots = parts_.hosting.begin_drain(time - std::min(hand_over_time, time / 4));
+  const base::Duration time = core_.config().drain_timeout;
+  (void)system_.timers().add(began_at_ + time, [this] { finish(); });
+  Drainer& slots = hosting_.begin_drain(time - std::min(hand_over_time, time / 4));
 
   // 2. It finishes the work that no other node could take over, and is a full member meanwhile.
   if (const bool has_no_successor = co_await slots.await_turn(); has_no_successor) {
@@ -126,9 +130,9 @@ Task<> NodeDrain::drain() {
   }
 
   // 3. It tells the cluster. Each slot moves once its actors are quiet and have ended.
-  parts_.hosting.begin_handover();
-  parts_.apply(parts_.cluster().leave(now()));
-  if (const bool is_member = parts_.cluster().next_tick() != base::time_never; is_member) {
+  hosting_.begin_handover();
+  core_.announce_leaving();
+  if (const bool is_member = core_.cluster().next_tick() != base::time_never; is_member) {
     co_await slots_moved_.wait();
 
     // 4. It passes on the messages that are still on their way, and answers its clients.
@@ -142,8 +146,8 @@ Task<> NodeDrain::drain() {
 void NodeDrain::announce() {
   course_.enter(DrainPhase::announced);
   began_at_ = now();
-  parts_.on_announced();
-  held_at_begin_ = parts_.hosting.movable_actors(names_told_max);
+  core_.note_conditions();
+  held_at_begin_ = hosting_.movable_actors(names_told_max);
   std::erase_if(held_at_begin_, [this](const auto& held) { return held.slot == spared_; });
   std::size_t actors = 0;
   for (const Hosting::Movable& held : held_at_begin_) {
@@ -157,7 +161,7 @@ void NodeDrain::announce() {
 /// So messages are turned away only once no job runs. Until then, clients move by the node's
 /// health.
 Task<> NodeDrain::attend_clients() {
-  for (ClientGate& clients = parts_.router.clients();;) {
+  for (ClientGate& clients = core_.router().clients();;) {
     if (!course_.has_reached(DrainPhase::clients)) {
       const actors::RunTracker::OpenRuns open = runs().open_runs();
       // In the handover, the workers outside of this node have other nodes to ask.
@@ -166,7 +170,7 @@ Task<> NodeDrain::attend_clients() {
     }
     clients.advance();
     // A program may go on for long after its drain.
-    if (is_node_ending_ || (has_left() && parts_.router.counters().clients == 0)) {
+    if (is_node_ending_ || (has_left() && core_.router().counters().clients == 0)) {
       co_return;
     }
     co_await tasks_.delay(has_left() ? arrivals_wait : answers_poll);
@@ -175,7 +179,7 @@ Task<> NodeDrain::attend_clients() {
 
 /// For a node without other work.
 bool NodeDrain::must_stay_for_clients(bool is_patient, const std::set<std::string>& unheld) {
-  ClientGate& clients = parts_.router.clients();
+  ClientGate& clients = core_.router().clients();
   if (!course_.has_reached(DrainPhase::clients)) {
     course_.enter(DrainPhase::clients);
   }
@@ -215,34 +219,35 @@ Task<> NodeDrain::await_answers() {
 /// workers of pools.
 bool NodeDrain::has_all_answers() {
   const bool is_last = std::ranges::none_of(
-      parts_.cluster().members(),
+      core_.cluster().members(),
       [](const registry::Member& member) { return registry::is_live(member) && !member.leaving; });
   if (is_last) {
     close_names();  // no node is left to hold these names
   }
-  const bool is_patient = now() < began_at_ + std::min(answers_wait_max, parts_.timeout / 2);
+  const bool is_patient =
+      now() < began_at_ + std::min(answers_wait_max, core_.config().drain_timeout / 2);
   const auto can_arrive = [this](const std::string& name) {
-    const registry::Record* record = parts_.hosting.claims().record_of(name);
+    const registry::Record* record = hosting_.claims().record_of(name);
     return record == nullptr || registry::is_held(record->state);
   };
   const std::vector<std::string> awaited =
-      parts_.names.awaited_by([](const auto&) { return true; });
+      core_.names().awaited_by([](const auto&) { return true; });
   // When all nodes leave, the senders of jobs keep their names until they have stored the results.
   const auto may_be_sender = [this](const auto& entry) {
     return entry.first != spared_ && registry::is_held(entry.second.state);
   };
   const bool has_awaited_result =
       runs().has_fresh_report() &&
-      (!is_last || std::ranges::any_of(parts_.cluster().records(), may_be_sender));
+      (!is_last || std::ranges::any_of(core_.cluster().records(), may_be_sender));
   if (has_awaited_result) {
     runs().inquire_after_fresh_reports();
   }
-  const bool has_work = parts_.crews.is_busy() || has_awaited_result ||
-                        parts_.hosting.is_handing_over() || parts_.names.open_relays() > 0 ||
+  const bool has_work = core_.crews().is_busy() || has_awaited_result ||
+                        hosting_.handover().owes_messages() || hosting_.commands().is_busy() ||
+                        hosting_.claims().awaits_sync() || core_.names().open_relays() > 0 ||
                         std::ranges::any_of(awaited, can_arrive);
-  const bool may_have_work =
-      parts_.router.open_requests() > parts_.hosting.handover().open_requests() ||
-      parts_.names.parked() > 0 || parts_.system.core().finished_streams() > 0;
+  const bool may_have_work = core_.router().open_requests() > hosting_.handover().open_requests() ||
+                             core_.names().parked() > 0 || system_.core().finished_streams() > 0;
   const bool is_needed =
       has_work || must_stay_for_clients(is_patient, {awaited.begin(), awaited.end()});
   const bool is_done = !is_needed && !(may_have_work && is_patient);
@@ -251,13 +256,13 @@ bool NodeDrain::has_all_answers() {
     queued_when_done_.clear();
   }
   return has_everything_arrived() &&
-         (!parts_.router.has_unacknowledged() || now() - work_done_at_ >= late_messages_wait_max);
+         (!core_.router().has_unacknowledged() || now() - work_done_at_ >= late_messages_wait_max);
 }
 
 void NodeDrain::close_names() {
   messages_left_ +=
-      parts_.names.close([this](std::string_view name, const actors::MessageBlock& message) {
-        if (!is_loss(name, message, parts_.system.core().resolver())) {
+      core_.names().close([this](std::string_view name, const actors::MessageBlock& message) {
+        if (!is_loss(name, message, system_.core().resolver())) {
           return false;
         }
         if (kinds_of_messages_left_.size() < names_told_max) {
@@ -271,9 +276,9 @@ void NodeDrain::close_names() {
 /// A silent member may only be frozen or cut off. So the tells that this node has accepted for it
 /// keep the drain waiting, until it returns or is declared down (G12).
 std::set<base::NodeId> NodeDrain::awaited_members() {
-  std::set<base::NodeId> members = parts_.hosting.handover().heard_members();
-  for (const registry::Member& member : parts_.cluster().members()) {
-    const auto sink = registry::is_live(member) ? parts_.router.find(member.id) : nullptr;
+  std::set<base::NodeId> members = hosting_.handover().heard_members();
+  for (const registry::Member& member : core_.cluster().members()) {
+    const auto sink = registry::is_live(member) ? core_.router().find(member.id) : nullptr;
     if (sink != nullptr && !sink->is_lost() && sink->progress().open_tells > 0) {
       members.insert(member.id);
     }
@@ -290,7 +295,7 @@ bool NodeDrain::has_everything_arrived() {
   }
   bool has_arrived = true;
   for (const base::NodeId& member : awaited_members()) {
-    if (const auto sink = parts_.router.find(member)) {
+    if (const auto sink = core_.router().find(member)) {
       if (sink->waiting_answers() > 0) {
         queued_when_done_.erase(member);
         has_arrived = false;
@@ -305,12 +310,12 @@ bool NodeDrain::has_everything_arrived() {
 }
 
 void NodeDrain::add_unfinished_transfers(CutOff& cut_off) {
-  Handover& handover = parts_.hosting.handover();
+  Handover& handover = hosting_.handover();
   std::set<base::NodeId> unfinished = handover.unfinished_with();
   unfinished.merge(handover.failed_holders());
   if (!has_everything_arrived()) {
     for (const base::NodeId& member : awaited_members()) {
-      const auto sink = parts_.router.find(member);
+      const auto sink = core_.router().find(member);
       const transport::LinkProgress link = sink ? sink->progress() : transport::LinkProgress{};
       const auto queued = queued_when_done_.find(member);
       if (const std::uint64_t count = link.open_tells + (sink ? sink->waiting_answers() : 0)) {
@@ -333,7 +338,7 @@ void NodeDrain::on_node_ending() {
 
 bool NodeDrain::awaits_stopping_jobs() {
   return runs().awaits_processes() ||
-         (!is_node_ending_ && parts_.hosting.drainer().awaits_stopped_jobs());
+         (!is_node_ending_ && hosting_.drainer().awaits_stopped_jobs());
 }
 
 void NodeDrain::finish() {
@@ -344,7 +349,7 @@ void NodeDrain::finish() {
 
 /// Once this node has departed, its jobs begin elsewhere. So their processes end first (G20).
 Task<> NodeDrain::depart_after_jobs() {
-  const base::TimePoint kill_at = began_at_ + parts_.timeout + process_grace_max;
+  const base::TimePoint kill_at = began_at_ + core_.config().drain_timeout + process_grace_max;
   while (!course_.has_reached(DrainPhase::departure)) {
     if (!awaits_stopping_jobs() || now() >= kill_at + killed_processes_wait) {
       depart();
@@ -363,18 +368,18 @@ Task<> NodeDrain::depart_after_jobs() {
 
 void NodeDrain::depart() {
   course_.enter(DrainPhase::departure);
-  parts_.router.clients().close();
-  if (parts_.router.clients().has_streams()) {
+  core_.router().clients().close();
+  if (core_.router().clients().has_streams()) {
     base::log(LogLevel::warn, "node", "streams that clients read through this node end here");
   }
   close_names();
   const control::DrainReply reply = report();
-  parts_.apply(parts_.cluster().depart(now()));
+  core_.depart();
   course_.enter(DrainPhase::left);
-  parts_.on_left();
-  parts_.hosting.close();
+  core_.tell_witness();
+  hosting_.close();
   // A program may join its sending threads before it calls leave().
-  parts_.system.core().blocked_sends().close_remote();
+  system_.core().blocked_sends().close_remote();
   std::vector<std::function<void()>> wakes;
   {
     base::MutexLock lock{mutex_};
@@ -425,14 +430,14 @@ control::DrainReply NodeDrain::report() {
 /// Counts which names of this node have new holders, and which have lost something.
 control::DrainReply NodeDrain::account() const {
   control::DrainReply reply;
-  reply.node = parts_.system.node().name;
+  reply.node = system_.node().name;
   reply.lost = static_cast<std::uint32_t>(messages_left_);
   for (const Hosting::Movable& held : held_at_begin_) {
-    const registry::Record* record = parts_.cluster().find(held.slot);
+    const registry::Record* record = core_.cluster().find(held.slot);
     if (record == nullptr) {
       continue;  // its actor has ended
     }
-    if (record->holder != parts_.system.node() && registry::is_held(record->state)) {
+    if (record->holder != system_.node() && registry::is_held(record->state)) {
       reply.moved += held.actors;
       continue;
     }
@@ -443,7 +448,7 @@ control::DrainReply NodeDrain::account() const {
       continue;  // its jobs are stored with their senders, and its other messages count by
                  // themselves
     }
-    if (held.remembers && !parts_.is_store_temporary() && awaits_host) {
+    if (held.remembers && !is_temporary(core_.names_access().store()) && awaits_host) {
       base::log(LogLevel::info, "node", "'{}' is stored, and continues when a node hosts it{}",
                 held.first_names.front(),
                 held.actors > 1 ? fmt::format(", like {} more of its slot", held.actors - 1) : "");
@@ -462,17 +467,20 @@ control::DrainReply NodeDrain::account() const {
 /// Adds the work that was still open when the time was over. Returns how much that is.
 std::uint32_t NodeDrain::add_cut_off(control::DrainReply& reply) {
   std::uint32_t cut_off_count = 0;
-  CutOff cut_off = parts_.hosting.cut_off();
-  if (parts_.crews.is_busy()) {
+  CutOff cut_off = hosting_.drainer().cut_off();
+  for (const std::string& name : hosting_.catalog().not_resumed()) {
+    ++cut_off[name];  // it has lost a timer or a watch
+  }
+  if (core_.crews().is_busy()) {
     cut_off["the workers of a pool"] = 1;
   }
   if (runs().has_fresh_report()) {
     cut_off["results of jobs that their senders have not confirmed"] = 1;
   }
-  if (const std::size_t relays = parts_.names.open_relays()) {
+  if (const std::size_t relays = core_.names().open_relays()) {
     cut_off["replies to forwarded requests"] = static_cast<std::uint32_t>(relays);
   }
-  add_debts(cut_off, parts_.router.clients().debts());
+  add_debts(cut_off, core_.router().clients().debts());
   add_unfinished_transfers(cut_off);
   for (const auto& [name, count] : cut_off) {
     cut_off_count += count;

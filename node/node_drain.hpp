@@ -15,6 +15,8 @@
 
 namespace troupe::node {
 
+class NodeCore;
+
 /// Takes a node out of its cluster, by the steps in drain(). Drainer ends the actors; this
 /// class then waits for messages, answers and clients, and reports what was lost.
 ///
@@ -23,24 +25,9 @@ namespace troupe::node {
 class NodeDrain {
  public:
   using Left = std::function<void(control::DrainReply)>;
-  /// They outlive it.
-  struct Parts {
-    ClusterLoop& loop;
-    actors::ActorSystem& system;
-    NameDirectory& names;
-    Router& router;
-    Crews& crews;
-    Hosting& hosting;
-    std::function<registry::Cluster&()> cluster;
-    std::function<void(registry::Effects)> apply;
-    std::function<bool()> is_store_temporary;
-    std::function<void()> on_announced;
-    std::function<void()> on_left;
-    base::Duration timeout;
-  };
 
-  explicit NodeDrain(Parts parts)
-      : parts_(std::move(parts)), course_(parts_.hosting.drainer().course()) {}
+  /// The core has its Hosting already.
+  explicit NodeDrain(NodeCore& core);
 
   /// Names an actor that the leader of every cluster starts, so that it need not be handed over.
   void spare(std::string name) { spared_ = std::move(name); }
@@ -83,12 +70,14 @@ class NodeDrain {
   [[nodiscard]] control::DrainReply account() const;
   std::uint32_t add_cut_off(control::DrainReply& reply);
   void add_unfinished_transfers(CutOff& cut_off);
-  [[nodiscard]] base::TimePoint now() const { return parts_.system.clock().now(); }
-  [[nodiscard]] actors::RunTracker& runs() const { return parts_.system.core().runs(); }
+  [[nodiscard]] base::TimePoint now() const { return system_.clock().now(); }
+  [[nodiscard]] actors::RunTracker& runs() const { return system_.core().runs(); }
 
-  const Parts parts_;
-  DrainCourse& course_;
-  ClusterTasks tasks_{parts_.loop, parts_.system};
+  NodeCore& core_;
+  actors::ActorSystem& system_;
+  Hosting& hosting_;
+  DrainCourse& course_ = hosting_.drainer().course();
+  ClusterTasks& tasks_;
   const Signal slots_moved_{tasks_};
   bool has_moved_slots_ = false;  ///< other nodes have taken some
   std::string spared_;
