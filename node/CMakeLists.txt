@@ -10,7 +10,7 @@ troupe_module(node
     child/worker_loop.hpp child/worker_numbers.hpp
     config/config.hpp config/config_sources.hpp config/pool_settings.hpp
     control/conditions.hpp control/control_actor.hpp control/outbox_control.hpp control/overload.hpp
-    control/handler_why.hpp control/pool_why.hpp control/pool_workers.hpp control/stash_why.hpp control/why.hpp
+    control/handler_why.hpp control/pool_why.hpp control/stash_why.hpp control/why.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/crews.hpp
     hosting/enum_registry.hpp hosting/hosting_parts.hpp
     hosting/hosted_kinds.hpp hosting/kinds.hpp hosting/locator.hpp hosting/name_options.hpp
@@ -63,7 +63,7 @@ troupe_module(node
     config/pool_settings.cpp
     control/conditions.cpp control/control_actor.cpp control/health.cpp control/outbox_control.cpp
     control/handler_why.cpp
-    control/overload.cpp control/pool_why.cpp control/pool_workers.cpp control/stash_why.cpp
+    control/overload.cpp control/pool_why.cpp control/stash_why.cpp
     control/state_control.cpp control/stream_relay.cpp control/tree_control.cpp control/why.cpp
     control/lost_nodes.cpp control/work.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/crews.cpp

@@ -18,16 +18,15 @@
 #include "jobs/batch/batch_phase.hpp"
 #include "jobs/batch/mark_repair.hpp"
 #include "jobs/batch/stranded_batches.hpp"
-#include "node/control/control_actor.hpp"
-#include "node/control/pool_workers.hpp"
 #include "jobs/external/job_queue.hpp"
 #include "jobs/history/history_actor.hpp"
-#include "node/hosting/run_after.hpp"
-#include "node/names/death_note.hpp"
-#include "node/names/store_identity.hpp"
 #include "jobs/schedule/schedule_actor.hpp"
 #include "jobs/schedule/schedule_sweep.hpp"
 #include "jobs/schedule/schedule_watch.hpp"
+#include "node/control/control_actor.hpp"
+#include "node/hosting/run_after.hpp"
+#include "node/names/death_note.hpp"
+#include "node/names/store_identity.hpp"
 
 namespace troupe::node {
 
@@ -172,10 +171,10 @@ std::unique_ptr<NodeWatch> NodeCore::make_watch() {
     const std::optional<base::NodeId> node = leader_of_batches(cluster_->members());
     return node ? std::optional{NodeWatch::Peer{*node, control_of(*node)}} : std::nullopt;
   };
-  return std::make_unique<NodeWatch>(NodeWatch::Parts{
-      system_, loop_, topics_, workers_, [this] { return store_health().commits; }, peers,
-      [this] { return open_states().lock(); }, counter, [this] { return count_pool_workers(*this); },
-      make_pool_namer(*this)});
+  return std::make_unique<NodeWatch>(
+      NodeWatch::Parts{system_, loop_, topics_, workers_, [this] { return store_health().commits; },
+                       peers, [this] { return open_states().lock(); }, counter,
+                       [this] { return count_pool_workers(); }, make_pool_namer()});
 }
 
 void NodeCore::list_states(base::StateStore::PageQuery query,

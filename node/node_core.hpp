@@ -27,6 +27,7 @@
 #include "node/loop/cluster_loop.hpp"
 #include "node/monitoring/busy_sampler.hpp"
 #include "node/monitoring/crash_watch.hpp"
+#include "node/monitoring/job_watch.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/monitoring/unreadable_watch.hpp"
 #include "node/names/death_registry.hpp"
@@ -229,6 +230,11 @@ class NodeCore final : public RouterListener {
   }
   void cut(const base::NodeId& peer, const std::string& reason);
   void sample_rate();
+  /// The workers of this node, and the worker slots of the external ones whose names it holds. What
+  /// a name or a crew does not tell in time is left out.
+  [[nodiscard]] actors::Task<WorkerCounts> count_pool_workers();
+  /// A function that keeps actors::PoolNames up to date while it lives.
+  [[nodiscard]] std::function<void()> make_pool_namer();
   [[nodiscard]] OwnLoad own_load() const;
   [[nodiscard]] CapacityFigures note_capacity();
   /// Why the named actors of this node pause, as a sentence. Empty if they do not.
