@@ -10,7 +10,7 @@ troupe_module(node
     child/worker_loop.hpp child/worker_numbers.hpp
     config/config.hpp config/config_sources.hpp config/pool_settings.hpp
     control/conditions.hpp control/control_actor.hpp control/outbox_control.hpp control/overload.hpp
-    control/handler_why.hpp control/pool_why.hpp control/stash_why.hpp control/why.hpp
+    control/why.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/crews.hpp
     hosting/enum_registry.hpp hosting/hosting_parts.hpp
     hosting/hosted_kinds.hpp hosting/kinds.hpp hosting/locator.hpp hosting/name_options.hpp

@@ -1,5 +1,3 @@
-#include "node/control/handler_why.hpp"
-
 #include <fmt/format.h>
 
 #include <chrono>
@@ -10,8 +8,6 @@
 
 #include "actors/activation.hpp"
 #include "actors/system/observer.hpp"
-#include "node/control/pool_why.hpp"
-#include "node/control/stash_why.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
 #include "protocol/work_protocol.hpp"

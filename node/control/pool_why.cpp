@@ -1,5 +1,3 @@
-#include "node/control/pool_why.hpp"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

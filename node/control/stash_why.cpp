@@ -1,11 +1,9 @@
-#include "node/control/stash_why.hpp"
-
 #include <fmt/format.h>
 
 #include <vector>
 
 #include "actors/activation.hpp"
-#include "node/control/pool_why.hpp"
+#include "node/control/why.hpp"
 
 namespace troupe::node {
 
