@@ -8,12 +8,12 @@ namespace {
 using HostingTest = WithHosting;
 
 TEST_F(HostingTest, TellsTheStatusOfAName) {
-  EXPECT_EQ(hosting.status("nobody").state, NameStatus::State::unknown);
+  EXPECT_FALSE(hosting.status("nobody"));
   for (const char* name : {"solo", "job/1"}) {
-    EXPECT_EQ(hosting.status(name).state, NameStatus::State::asleep);
+    EXPECT_EQ(hosting.status(name).value().state, "asleep");
     ASSERT_EQ(add(name), 1);
-    EXPECT_EQ(hosting.status(name).state, NameStatus::State::running);
-    EXPECT_EQ(hosting.name_of({hosting.status(name).row.actor}), name);
+    EXPECT_EQ(hosting.status(name).value().state, "running");
+    EXPECT_EQ(hosting.name_of({hosting.status(name).value().actor}), name);
   }
 }
 

@@ -542,7 +542,7 @@ void NodeCore::apply(registry::Effects effects) {
       next.events.clear();
     }
     if (next.have_members_changed && has_joined_) {
-      // Nodes that are still joining count too, and no event tells of them.
+      // Nodes that are still joining count too.
       system_.core().set_release(registry::release_of(cluster_->members()));
     }
     for (const registry::Send& send : next.sends) {

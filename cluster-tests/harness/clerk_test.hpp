@@ -59,7 +59,7 @@ class ClerkTest : protected WithDiaries, public WorldTest {
         actors::ActorRef<node::ControlActor>{any_node().control()}.ask(std::move(message)));
   }
   std::string holder(const std::string& name) {
-    return any_node().core().hosting().status(name).row.node;
+    return any_node().core().hosting().status(name).value_or(node::control::NameRow{}).node;
   }
   /// Starts the actor by a message, and returns its node.
   std::string wake(const std::string& name) {

@@ -72,7 +72,12 @@ std::set<std::string> Failover::writers_of_lost_states() {
   std::set<std::string> writers;
   const std::vector<std::string> running = world_.running();
   for (const auto& [name, difference] : versions) {
-    const std::string holder = world_.node(running.front()).core().hosting().status(name).row.node;
+    const std::string holder = world_.node(running.front())
+                                   .core()
+                                   .hosting()
+                                   .status(name)
+                                   .value_or(node::control::NameRow{})
+                                   .node;
     if (holder.empty()) {
       return {running.begin(), running.end()};
     }

@@ -52,7 +52,7 @@ class Capacity : public WorldTest {
   }
   actors::ActorRef<Meter> meter(int key) { return world.node("n1").find<Meter>("meter", key); }
   std::string holder(const std::string& name) {
-    return world.node("n1").core().hosting().status(name).row.node;
+    return world.node("n1").core().hosting().status(name).value_or(node::control::NameRow{}).node;
   }
   std::vector<std::string> meters_on(const std::string& node, std::size_t count) {
     std::vector<std::string> names;
@@ -178,7 +178,7 @@ TEST_F(Capacity, IsNotSpentOnARequestThatANodePassesToItsEarlierIncarnation) {
   world.crash("n3");
   node::Node& again = world.start("n3");
   ASSERT_TRUE(world.run_until([&] { return again.is_ready(); }, 2s));
-  ASSERT_EQ(again.core().hosting().status(name).row.node, "n3");
+  ASSERT_EQ(again.core().hosting().status(name).value_or(node::control::NameRow{}).node, "n3");
   const actors::ActorRef<node::ControlActor> control{again.control()};
   const auto erased = world.follow(control.ask<node::control::EraseState>(name));
   EXPECT_TRUE(world.run_until([&] { return erased->is_over(); }, 1s));

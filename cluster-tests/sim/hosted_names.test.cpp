@@ -97,7 +97,8 @@ class HostedNames : public WorldTest {
   }
   /// Whether a node knows that another one does not hold the name of a pattern any more.
   bool has_left(const std::string& at, const std::string& name, const std::string& node) {
-    return world.node(at).core().hosting().status(name).row.node != node;
+    return world.node(at).core().hosting().status(name).value_or(node::control::NameRow{}).node !=
+           node;
   }
   control::WhyReply why(const std::string& at, const std::string& name) {
     const actors::ActorRef<node::ControlActor> service{world.node(at).control()};

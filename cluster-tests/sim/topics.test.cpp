@@ -155,7 +155,12 @@ TEST_F(Topics, KnowASubscriberBeforeItsNextHandler) {
 
 TEST_F(Topics, LoseNothingWhenTheirNodeLeavesAndSaySoWhenItDies) {
   const auto home = [&](const std::string& at) {
-    return world.node(at).core().hosting().status("system/topic/room/general").row.node;
+    return world.node(at)
+        .core()
+        .hosting()
+        .status("system/topic/room/general")
+        .value_or(node::control::NameRow{})
+        .node;
   };
   const auto talk = [&](const std::string& at, std::int64_t first) {
     for (std::int64_t number = first; number < first + 100; ++number) {
@@ -202,7 +207,12 @@ TEST(TopicMoves, LoseNothingForANodeThatIsTooSlowForSomeLives) {
     ASSERT_TRUE(world.start_all());
     std::vector<std::string> nodes = world.running();
     const auto home = [&] {
-      return world.node(nodes.back()).core().hosting().status("system/topic/room/general").row.node;
+      return world.node(nodes.back())
+          .core()
+          .hosting()
+          .status("system/topic/room/general")
+          .value_or(node::control::NameRow{})
+          .node;
     };
     std::vector<std::int64_t> said;
     const auto talk = [&] {
@@ -251,7 +261,12 @@ TEST(TopicMoves, LoseNothingIfTheStoreIsAwayRightAfterOne) {
   ASSERT_TRUE(world.start_all());
   std::vector<std::string> nodes = world.running();
   const auto home = [&] {
-    return world.node(nodes.back()).core().hosting().status("system/topic/room/general").row.node;
+    return world.node(nodes.back())
+        .core()
+        .hosting()
+        .status("system/topic/room/general")
+        .value_or(node::control::NameRow{})
+        .node;
   };
   std::vector<std::int64_t> said;
   const auto talk = [&] {
