@@ -52,31 +52,25 @@ Result<control::StatesReply> reply_of_page(Result<StateStore::Page> page) {
   return reply;
 }
 
-/// The highest state_version among the members, for each kind that they host.
-class HostedVersions {
- public:
-  explicit HostedVersions(const std::vector<registry::Member>& members) {
-    for (const registry::Member& member : members) {
-      for (const std::string& kind : member.hosts) {
-        if (!registry::is_dead(member)) {
-          kinds_.insert(kind);
-          int& version = versions_[kind];
-          version = std::max(version, registry::state_version_of(member, kind).value_or(1));
-        }
+/// Adds the highest state_version among the members that host each name.
+void add_hosted_versions(control::StatesReply& reply,
+                         const std::vector<registry::Member>& members) {
+  std::set<std::string, std::less<>> kinds;
+  std::map<std::string, int> versions;
+  for (const registry::Member& member : members) {
+    for (const std::string& kind : member.hosts) {
+      if (!registry::is_dead(member)) {
+        kinds.insert(kind);
+        int& version = versions[kind];
+        version = std::max(version, registry::state_version_of(member, kind).value_or(1));
       }
     }
   }
-  void add_to(control::StatesReply& reply) const {
-    for (control::StateRow& row : reply.states) {
-      const auto found = versions_.find(registry::host_of(row.name, kinds_));
-      row.hosted_version = found != versions_.end() && found->second > 1 ? found->second : 0;
-    }
+  for (control::StateRow& row : reply.states) {
+    const int version = versions[registry::host_of(row.name, kinds)];
+    row.hosted_version = version > 1 ? version : 0;
   }
-
- private:
-  std::set<std::string, std::less<>> kinds_;
-  std::map<std::string, int> versions_;
-};
+}
 
 /// Empty unless the fields are a map by name.
 std::optional<std::multiset<std::string_view>> field_names(base::ByteView fields) {
@@ -145,10 +139,10 @@ void list_stored_states(NodeCore& core, const control::States& request,
     (*store)->list_page({request.prefix, request.after, std::min(request.count_max, count_max),
                          request.with_fields},
                         [done = std::move(done), with_fields = request.with_fields,
-                         versions = HostedVersions{core.cluster().members()}](auto page) {
+                         members = core.cluster().members()](auto page) {
                           auto reply = reply_of_page(std::move(page));
                           if (reply && with_fields) {
-                            versions.add_to(reply.value());
+                            add_hosted_versions(reply.value(), members);
                           }
                           done(std::move(reply));
                         });
