@@ -50,12 +50,11 @@ bool ActorDrain::Admission::admits(const actors::MessageBlock& message,
 // The end of one actor.
 
 void ActorDrain::hold(const std::string& name, LastMail::Past past) {
-  const base::ActorId actor = parts_.catalog.running_actor_of(name);
+  const base::ActorId actor = catalog_.running_actor_of(name);
   if (actor && !held_.contains(actor)) {
-    const std::string& slot = *parts_.catalog.activations().at(name).slot;
-    held_.emplace(actor,
-                  Held{name, slot, parts_.catalog.find_slot(slot)->kind, Signal{parts_.tasks}});
-    parts_.tasks.spawn(end_when_quiet(actor, past));
+    const std::string& slot = *catalog_.activations().at(name).slot;
+    held_.emplace(actor, Held{name, slot, catalog_.find_slot(slot)->kind, Signal{tasks_}});
+    tasks_.spawn(end_when_quiet(actor, past));
   }
 }
 
@@ -63,25 +62,25 @@ void ActorDrain::hold(const std::string& name, LastMail::Past past) {
 /// the Catalog then starts it again here.
 Task<> ActorDrain::end_when_quiet(base::ActorId actor, LastMail::Past past) {
   Held& held = held_.at(actor);
-  for (; parts_.catalog.running_actor_of(held.name) == actor; past = LastMail::Past::held) {
+  for (; catalog_.running_actor_of(held.name) == actor; past = LastMail::Past::held) {
     const std::optional<Report> report = co_await inspect(actor, past);
-    if (!report || parts_.catalog.actor_of(held.name) != actor) {
+    if (!report || catalog_.actor_of(held.name) != actor) {
       break;
     }
     if (report->mail) {
-      parts_.mail.on_report(held.name, actor, *report->mail);
+      mail_.on_report(held.name, actor, *report->mail);
     }
     if (!must_stay(held, *report)) {
       // A batch may have served until now. Its clients ask again, so they lose nothing.
       if (!held.name.starts_with(control::batch_prefix)) {
         note_cut_off(held.name, report->work, actor);
       }
-      parts_.catalog.hand_over(held.name);
-      awaiting_turn_ += parts_.catalog.running_actor_of(held.name) == actor ? 1 : 0;
+      catalog_.hand_over(held.name);
+      awaiting_turn_ += catalog_.running_actor_of(held.name) == actor ? 1 : 0;
       break;
     }
     // A round raises either signal if the actor needs a new Admission, or the time is over.
-    held.wake = held.awaits_round ? Signal{parts_.tasks} : parts_.tasks.quiet(actor, terms());
+    held.wake = held.awaits_round ? Signal{tasks_} : tasks_.quiet(actor, terms());
     co_await held.wake.wait();
   }
   held_.erase(actor);
@@ -95,21 +94,20 @@ Task<std::optional<ActorDrain::Report>> ActorDrain::inspect(base::ActorId actor,
   held.admission = admission_;
   if (held.kind == client_pool_kind) {
     // The messages that external workers handle are its open handlers (G12).
-    return parts_.tasks.in_turn(actor, [deadline = deadline_](actors::Activation /*unused*/) {
+    return tasks_.in_turn(actor, [deadline = deadline_](actors::Activation /*unused*/) {
       actors::AnyPool* const pool = actors::AnyPool::in_turn();
       return Report{{.handlers = pool != nullptr ? pool->finish_messages(deadline) : 0}};
     });
   }
-  const auto pass = parts_.mail.covers(held.kind)
-                        ? std::optional{parts_.mail.take_pass(held.name, past)}
-                        : std::nullopt;
-  const auto filter = [admission = admission_, &system = parts_.system](
+  const auto pass =
+      mail_.covers(held.kind) ? std::optional{mail_.take_pass(held.name, past)} : std::nullopt;
+  const auto filter = [admission = admission_, &system = system_](
                           const actors::MessageBlock& message, bool owes_reply) {
     return admission->admits(message, system) ||
            (owes_reply && (admission->is_window_open || !message.reply()));
   };
-  return parts_.tasks.in_turn(actor, [filter, pass, past, admission = admission_, terms = terms(),
-                                      is_last = is_overdue_](actors::Activation self) {
+  return tasks_.in_turn(actor, [filter, pass, past, admission = admission_, terms = terms(),
+                                is_last = is_overdue_](actors::Activation self) {
     Report report{.job_nodes = self.job_nodes()};
     // The pass comes before the filter, because MailRule must learn whose mail the actor takes.
     self.hold();
@@ -148,9 +146,9 @@ bool ActorDrain::must_stay(Held& held, const Report& report) const {
   const bool awaits_jobs = must_await_jobs(held, report.job_nodes);
   // Further mail may come for an idle actor, and a new object would lack its memory and its
   // subscriptions.
-  const bool awaits_mail = report.mail && !report.is_stuck && parts_.mail.keeps_idle_actors();
+  const bool awaits_mail = report.mail && !report.is_stuck && mail_.keeps_idle_actors();
   // In an open slot it would start again, and begin its next long handler.
-  const bool awaits_slot = parts_.keeper.keeps(held.slot);
+  const bool awaits_slot = keeper_.keeps(held.slot);
   const bool has_work = !report.work.is_quiet() && !is_overdue_;
   held.is_open = has_work || awaits_jobs;
   held.awaits_stopped_jobs = awaits_jobs && is_overdue_;
@@ -165,22 +163,22 @@ bool ActorDrain::must_await_jobs(const Held& held, const std::set<base::NodeId>&
   if (nodes.empty()) {
     return false;
   }
-  if (!is_overdue_ && parts_.tasks.now() < began_at_ + joint_stop_time) {
+  if (!is_overdue_ && tasks_.now() < began_at_ + joint_stop_time) {
     return true;  // the news that the other nodes leave too may be on its way
   }
   const auto runs_job_and_leaves = [&](const registry::Member& member) {
     return nodes.contains(member.id) && registry::is_live(member) &&
-           (member.leaving || member.id == parts_.system.node());
+           (member.leaving || member.id == system_.node());
   };
-  return !parts_.successors.exist_for(held.kind) &&
-         std::ranges::any_of(parts_.claims.cluster().members(), runs_job_and_leaves);
+  return !successors_.exist_for(held.kind) &&
+         std::ranges::any_of(claims_.cluster().members(), runs_job_and_leaves);
 }
 
 actors::DrainTerms ActorDrain::terms() const {
   return {.began_at = began_at_,
           .counts_streams = !is_overdue_,  // a stream may be endless, so its end is no loss
           // Its next holder would come too late for the results that this node keeps.
-          .counts_jobs = parts_.course.is_before_handover()};
+          .counts_jobs = course_.is_before_handover()};
 }
 
 void ActorDrain::note_cut_off(const std::string& name, const actors::OpenWork& work,
@@ -199,7 +197,7 @@ void ActorDrain::note_cut_off(const std::string& name, const actors::OpenWork& w
         actors::BlockKind::message, actors::message_type<OpenHandler>, OpenHandler{});
     message->target = actor;
     for (std::uint32_t i = 0; i < work.handlers; ++i) {
-      parts_.system.core().undeliver(*message, base::Outcome::stopped);
+      system_.core().undeliver(*message, base::Outcome::stopped);
     }
   }
 }
@@ -217,7 +215,7 @@ void ActorDrain::set_deadline(base::TimePoint deadline) {
   is_overdue_ = false;
   cut_off_.clear();  // the log has them
   // The rounds of a node that leaves take over from those of a forced move.
-  batches_ += parts_.course.has_reached(DrainPhase::turn) ? 1 : 0;
+  batches_ += course_.has_reached(DrainPhase::turn) ? 1 : 0;
 }
 
 /// Each round inspects all children of a group that await their turn, and they end one after the
@@ -229,7 +227,7 @@ base::Duration ActorDrain::take_pause_for_groups() {
 }
 
 bool ActorDrain::is_in_window() const {
-  const base::Duration passed = parts_.tasks.now() - began_at_;
+  const base::Duration passed = tasks_.now() - began_at_;
   for (base::Duration at = first_window; at <= std::min(passed, (deadline_ - began_at_) / 2);
        at *= 2) {
     if (passed < at + window_length) {
@@ -255,10 +253,10 @@ void ActorDrain::begin_round(const OpenHandlers::Actors& also_open, bool keeps_w
   if (next != *admission_) {
     admission_ = std::make_shared<Admission>(std::move(next));
   }
-  const bool is_near_deadline = parts_.tasks.now() + last_rounds_time >= deadline_;
+  const bool is_near_deadline = tasks_.now() + last_rounds_time >= deadline_;
   std::vector<Signal> wakes;  // a coroutine that resumes may erase its entry
   for (const auto& [actor, held] : held_) {
-    if (held.awaits_round || held.admission != admission_ || parts_.mail.covers(held.kind) ||
+    if (held.awaits_round || held.admission != admission_ || mail_.covers(held.kind) ||
         is_near_deadline) {
       wakes.push_back(held.wake);
     }
@@ -267,28 +265,27 @@ void ActorDrain::begin_round(const OpenHandlers::Actors& also_open, bool keeps_w
 }
 
 void ActorDrain::end_actors_of(const Catalog::Slot& slot) {
-  const bool ends_at_once = parts_.successors.is_relay(slot.kind) && slot.kind != client_pool_kind;
+  const bool ends_at_once = successors_.is_relay(slot.kind) && slot.kind != client_pool_kind;
   for (const std::string& name : slot.names) {
     if (!ends_at_once) {
       end_actor(name);
-    } else if (parts_.catalog.running_actor_of(name)) {
-      parts_.catalog.hand_over(name);
+    } else if (catalog_.running_actor_of(name)) {
+      catalog_.hand_over(name);
     }
   }
 }
 
 void ActorDrain::start_actor(const std::string& name) {
-  Catalog& catalog = parts_.catalog;
-  if (!catalog.actor_of(name) && catalog.epoch_of(parts_.claims.location_of(name).slot) == 0) {
-    catalog.activate_in_drain(name, [this](base::ActorId actor) {
-      parts_.system.run_in_turn(actor, [] { actors::Activation::current().hold(); });
+  if (!catalog_.actor_of(name) && catalog_.epoch_of(claims_.location_of(name).slot) == 0) {
+    catalog_.activate_in_drain(name, [this](base::ActorId actor) {
+      system_.run_in_turn(actor, [] { actors::Activation::current().hold(); });
     });
     hold(name, LastMail::Past::started_now);
   }
 }
 
 void ActorDrain::start_awaited_actors() {
-  const bool has_all_slots = parts_.course.is_before_handover();
+  const bool has_all_slots = course_.is_before_handover();
   if (is_overdue_ || (admission_->open_actors.empty() && !has_all_slots)) {
     return;
   }
@@ -299,37 +296,37 @@ void ActorDrain::start_awaited_actors() {
       kept_slots.insert(held.slot);
     }
   }
-  for (const std::string& name : parts_.names.awaited_by(
-           [this](const auto& message) { return admission_->admits(message, parts_.system); })) {
-    if (has_all_slots || kept_slots.contains(parts_.claims.location_of(name).slot)) {
+  for (const std::string& name : names_.awaited_by(
+           [this](const auto& message) { return admission_->admits(message, system_); })) {
+    if (has_all_slots || kept_slots.contains(claims_.location_of(name).slot)) {
       start_actor(name);
     }
   }
 }
 
 void ActorDrain::empty_slot(const std::string& slot, base::Duration time) {
-  set_deadline(parts_.tasks.now() + time);
+  set_deadline(tasks_.now() + time);
   if (moving_.empty()) {
-    parts_.tasks.spawn(run_rounds_of_move(++batches_));
+    tasks_.spawn(run_rounds_of_move(++batches_));
   }
   moving_.insert(slot);
 }
 
 Task<> ActorDrain::run_rounds_of_move(std::uint64_t batch) {
-  co_await parts_.tasks.yield();  // for the other slots of the batch
+  co_await tasks_.yield();  // for the other slots of the batch
   while (batch == batches_ && (!moving_.empty() || !held_.empty())) {
     std::erase_if(moving_, [this](const std::string& name) {
-      const Catalog::Slot* slot = parts_.catalog.find_slot(name);
+      const Catalog::Slot* slot = catalog_.find_slot(name);
       return slot == nullptr || slot->state != Catalog::Slot::State::moving;
     });
-    is_overdue_ = parts_.tasks.now() >= deadline_;
+    is_overdue_ = tasks_.now() >= deadline_;
     begin_round({}, false);
     for (const std::string& name : moving_) {
-      end_actors_of(*parts_.catalog.find_slot(name));
+      end_actors_of(*catalog_.find_slot(name));
     }
     start_awaited_actors();
     // An actor that outlasts the move may block its thread for ever.
-    co_await parts_.tasks.delay(moving_.empty() ? std::chrono::seconds{1} : round_interval);
+    co_await tasks_.delay(moving_.empty() ? std::chrono::seconds{1} : round_interval);
   }
 }
 

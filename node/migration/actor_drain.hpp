@@ -29,26 +29,17 @@ namespace troupe::node {
 ///
 /// Its owner calls it in *rounds*, because actors start and messages arrive while slots move. Owned
 /// by the cluster thread.
-class ActorDrain {
+class ActorDrain : private HostingParts {
  public:
   static constexpr base::Duration round_interval = std::chrono::milliseconds{5};
   /// Nodes that are stopped together know of each other after this time.
   static constexpr base::Duration joint_stop_time = std::chrono::milliseconds{250};
   using CutOff = std::map<std::string, std::uint32_t>;
 
-  /// They outlive it.
-  struct Parts {
-    ClusterTasks& tasks;
-    actors::ActorSystem& system;
-    const NameDirectory& names;
-    const Claims& claims;
-    Catalog& catalog;
-    const Successors& successors;
-    const SlotKeeper& keeper;
-    LastMail& mail;
-    const DrainCourse& course;
-  };
-  explicit ActorDrain(const Parts& parts) : parts_(parts) {}
+  /// All of them outlive it.
+  ActorDrain(const HostingParts& parts, ClusterTasks& tasks, const SlotKeeper& keeper,
+             LastMail& mail, const DrainCourse& course)
+      : HostingParts(parts), tasks_(tasks), keeper_(keeper), mail_(mail), course_(course) {}
 
   /// Ends the actors of a slot that moves, in rounds of its own. The slots of one batch share their
   /// time. Not for a node that leaves.
@@ -57,7 +48,7 @@ class ActorDrain {
   // For a node that leaves.
   void set_deadline(base::TimePoint deadline);
   /// Further slots have shut. The windows and the time of streams begin anew.
-  void restart() { began_at_ = parts_.tasks.now(); }
+  void restart() { began_at_ = tasks_.now(); }
   /// From now on no actor stays for its open handlers.
   void cut_off() { is_overdue_ = true; }
   /// Decides which messages are admitted. The requests of `also_open` are, as of actors that it
@@ -126,7 +117,11 @@ class ActorDrain {
   [[nodiscard]] actors::DrainTerms terms() const;
   Task<> run_rounds_of_move(std::uint64_t batch);
 
-  const Parts parts_;
+  ClusterTasks& tasks_;
+  const SlotKeeper& keeper_;
+  LastMail& mail_;
+  const DrainCourse& course_;
+  const Successors successors_{*this};
   base::TimePoint began_at_{};
   base::TimePoint deadline_{};
   bool is_overdue_ = false;

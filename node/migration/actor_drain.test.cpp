@@ -19,11 +19,10 @@ class ActorDrainTest : public WithCatalog {
 
   const std::string slot = claims.location_of("job/1").slot;
   base::ActorId actor;
-  const Successors successors{parts};
   const SlotKeeper keeper{tasks, claims, catalog};
   LastMail mail{parts, tasks};
   const DrainCourse course;
-  ActorDrain drain{{tasks, system, names, claims, catalog, successors, keeper, mail, course}};
+  ActorDrain drain{parts, tasks, keeper, mail, course};
 };
 
 TEST_F(ActorDrainTest, EndsAnActorAsSoonAsItIsQuiet) {

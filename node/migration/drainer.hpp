@@ -74,8 +74,7 @@ class Drainer : private HostingParts {
   SlotKeeper keeper_{tasks_, claims_, catalog_};
   DrainPacer pacer_{*this, tasks_, keeper_};
   LastMail mail_{*this, tasks_};
-  ActorDrain actors_{
-      {tasks_, system_, names_, claims_, catalog_, successors_, keeper_, mail_, course_}};
+  ActorDrain actors_{*this, tasks_, keeper_, mail_, course_};
   /// The kinds with another host, while they work on here.
   std::set<std::string> working_on_;
   /// Those that their actors had at the start. They may need the kinds that only this node hosts.
