@@ -129,6 +129,7 @@ class Hosting {
   [[nodiscard]] const Rebalancer& rebalancer() const { return rebalancer_; }
   [[nodiscard]] const FailingSlots& failing_slots() const { return failing_; }
   [[nodiscard]] RuleKeeper& rules() { return rules_; }
+  [[nodiscard]] const RuleKeeper& rules() const { return rules_; }
 
  private:
   void give(NameCommands::Verb verb, const std::string& name, Claims::Origin origin, Done then);

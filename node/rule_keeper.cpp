@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "actors/activation.hpp"
-#include "actors/jobs/pool_rules.hpp"
 #include "actors/jobs/run_tracker.hpp"
 #include "actors/pool/any_pool.hpp"
 #include "base/text/characters.hpp"
@@ -113,6 +112,10 @@ void RuleKeeper::steer(const control::SteerPool& command, const Done& done) {
       done(stored.error());
     }
   });
+}
+
+actors::PoolRules::All RuleKeeper::all() const {
+  return system_.core().runs().rules().all();
 }
 
 void RuleKeeper::follow() {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 
+#include "actors/jobs/pool_rules.hpp"
 #include "node/hosting/catalog.hpp"
 #include "protocol/work_protocol.hpp"
 
@@ -28,6 +29,7 @@ class RuleKeeper : private HostingParts {
   void steer(const control::SteerPool& command, const Done& done);
   /// The settings may have changed, or the node has another table of names.
   void follow();
+  [[nodiscard]] actors::PoolRules::All all() const;
   /// Of the settings that the pools of this node obey.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 

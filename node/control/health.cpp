@@ -67,24 +67,6 @@ void add_work_figures(MetricsSnapshot& snapshot, const QueueCounts& counts,
   }
 }
 
-using CountedPool = std::pair<std::string, WorkerCount>;
-
-/// The actors of this node that have the workers of a pool, with the name of that pool.
-std::vector<std::pair<std::string, base::ActorId>> pools_with_workers(NodeCore& core) {
-  std::vector<std::pair<std::string, base::ActorId>> pools;
-  for (const std::string& pool : core.crews().pools()) {
-    pools.emplace_back(pool, core.crews().actor_of(pool));
-  }
-  for (const std::string& name : core.hosting().held_names()) {
-    const registry::Record* const record = core.cluster().find(name);
-    if (record != nullptr && record->kind == client_pool_kind &&
-        record->state == registry::NameState::bound && record->holder == core.system().node()) {
-      pools.emplace_back(name, record->actor);
-    }
-  }
-  return pools;
-}
-
 }  // namespace
 
 Conditions NodeCore::conditions() const {
@@ -294,70 +276,6 @@ control::LedgerRow NodeCore::ledger() const {
   return row;
 }
 
-actors::Task<WorkerCounts> NodeCore::count_pool_workers() {
-  constexpr base::Duration places_wait_max = std::chrono::milliseconds{100};
-  WorkerCounts workers;
-  for (const auto& [pool, count] : crews_.workers()) {
-    workers[pool].all = count;
-  }
-  if (!knows_names_) {
-    co_return workers;
-  }
-  const auto pools = pools_with_workers(*this);
-  const actors::Channel<CountedPool> told{pools.size() + 1};
-  auto asked = std::ranges::count_if(pools, [&](const auto& pool) {
-    return system_.call(system_.ref_of(pool.second), [told, name = pool.first] {
-      if (const actors::AnyPool* const object = actors::AnyPool::in_turn()) {
-        const actors::AnyPool::Load load = object->load();
-        (void)told.try_send(CountedPool{name, {load.client_places, load.busy}});
-      }
-    });
-  });
-  const auto timer =
-      system_.timers().add(system_.clock().now() + places_wait_max, [told] { told.close(); });
-  for (; asked > 0; --asked) {
-    const auto counted = co_await told.receive();
-    if (counted && counted->second.all + counted->second.busy > 0) {
-      WorkerCount& sum = workers[actors::WorkCounters::group_of(counted->first, true)];
-      sum.all += counted->second.all;
-      sum.busy += counted->second.busy;
-    }
-  }
-  (void)system_.timers().cancel(timer);
-  co_return workers;
-}
-
-std::function<void()> NodeCore::make_pool_namer() {
-  using Names = std::set<std::string, std::less<>>;
-  return [this, names = std::make_shared<actors::PoolNames>(), external = Names{},
-          revision = ~std::uint64_t{0}]() mutable {
-    if (!knows_names_) {
-      return;
-    }
-    if (std::exchange(revision, cluster_->revision()) != cluster_->revision()) {
-      external.clear();
-      for (const auto& [name, record] : cluster_->records()) {
-        if (record.kind == client_pool_kind) {
-          external.insert(name);
-        }
-      }
-    }
-    Names hosted;
-    for (const registry::Member& member : cluster_->members()) {
-      hosted.insert(member.hosts.begin(), member.hosts.end());
-    }
-    Names all = external;
-    // Alerts match a pause with the counts by their label, so both need the same one.
-    for (const auto& [pool, rule] : system_.core().runs().rules().all()) {
-      if (registry::host_of(pool, hosted).empty()) {
-        all.insert(pool);
-      }
-    }
-    all.merge(hosted);
-    names->set(std::move(all));
-  };
-}
-
 MetricsSnapshot NodeCore::metrics_snapshot() const {
   MetricsSnapshot snapshot;
   snapshot.version = base::version;
@@ -389,7 +307,7 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   }
   add_work_figures(snapshot, watch_->queue_counts(), system_.core().observer().work(),
                    clock_.wall_now());
-  snapshot.rules = system_.core().runs().rules().all();
+  snapshot.rules = hosting_.rules().all();
   snapshot.time = clock_.wall_now();
   snapshot.kinds.try_emplace(actors::other_kind);
   snapshot.deliveries_waiting = system_.core().ledger().waiting_deliveries();
@@ -451,6 +369,81 @@ control::MemberRow NodeCore::own_row() const {
   const base::MutexLock lock{mutex_};
   row.load_percent = std::llround(100 * capacity_.load);
   return row;
+}
+
+actors::Task<WorkerCounts> NodeCore::count_pool_workers() {
+  constexpr base::Duration places_wait_max = std::chrono::milliseconds{100};
+  WorkerCounts workers;
+  for (const auto& [pool, count] : crews_.workers()) {
+    workers[pool].all = count;
+  }
+  if (!knows_names_) {
+    co_return workers;
+  }
+  std::vector<std::pair<std::string, base::ActorId>> pools;
+  for (const std::string& pool : crews_.pools()) {
+    pools.emplace_back(pool, crews_.actor_of(pool));
+  }
+  for (const std::string& name : hosting_.held_names()) {
+    const registry::Record* const record = cluster_->find(name);
+    if (record != nullptr && record->kind == client_pool_kind &&
+        record->state == registry::NameState::bound && record->holder == id()) {
+      pools.emplace_back(name, record->actor);
+    }
+  }
+  using CountedPool = std::pair<std::string, WorkerCount>;
+  const actors::Channel<CountedPool> told{pools.size() + 1};
+  auto asked = std::ranges::count_if(pools, [&](const auto& pool) {
+    return system_.call(system_.ref_of(pool.second), [told, name = pool.first] {
+      if (const actors::AnyPool* const object = actors::AnyPool::in_turn()) {
+        const actors::AnyPool::Load load = object->load();
+        (void)told.try_send(CountedPool{name, {load.client_places, load.busy}});
+      }
+    });
+  });
+  const auto timer =
+      system_.timers().add(system_.clock().now() + places_wait_max, [told] { told.close(); });
+  for (; asked > 0; --asked) {
+    const auto counted = co_await told.receive();
+    if (counted && counted->second.all + counted->second.busy > 0) {
+      WorkerCount& sum = workers[actors::WorkCounters::group_of(counted->first, true)];
+      sum.all += counted->second.all;
+      sum.busy += counted->second.busy;
+    }
+  }
+  (void)system_.timers().cancel(timer);
+  co_return workers;
+}
+
+std::function<void()> NodeCore::make_pool_namer() {
+  using Names = std::set<std::string, std::less<>>;
+  return [this, names = std::make_shared<actors::PoolNames>(), external = Names{},
+          revision = ~std::uint64_t{0}]() mutable {
+    if (!knows_names_) {
+      return;
+    }
+    if (std::exchange(revision, cluster_->revision()) != cluster_->revision()) {
+      external.clear();
+      for (const auto& [name, record] : cluster_->records()) {
+        if (record.kind == client_pool_kind) {
+          external.insert(name);
+        }
+      }
+    }
+    Names hosted;
+    for (const registry::Member& member : cluster_->members()) {
+      hosted.insert(member.hosts.begin(), member.hosts.end());
+    }
+    Names all = external;
+    // Alerts match a pause with the counts by their label, so both need the same one.
+    for (const auto& [pool, rule] : hosting_.rules().all()) {
+      if (registry::host_of(pool, hosted).empty()) {
+        all.insert(pool);
+      }
+    }
+    all.merge(hosted);
+    names->set(std::move(all));
+  };
 }
 
 }  // namespace troupe::node
