@@ -70,9 +70,10 @@ Task<base::Result<void>> Expirer::pass(base::WallTime from) {
   base::StateStore::DueQuery query{.slots = host_.batch_slots(),
                                    .until = base::ExpiryList::due(clock_.wall_now()),
                                    .after = {base::ExpiryList::due(from)}};
-  while (base::StateStore* const store = query.slots.any() ? host_.open_store() : nullptr) {
+  while (base::ExpiryStore* const store = query.slots.any() ? host_.expiry_store() : nullptr) {
     query.count_max = page_size_;
-    const base::Result<Page> page = co_await read(store, query);
+    const base::Result<Page> page =
+        co_await tasks_.ask<Page>(&base::ExpiryStore::list_expired, store, query);
     if (!page.ok()) {
       co_return page.error();
     }
@@ -93,30 +94,13 @@ Task<base::Result<void>> Expirer::pass(base::WallTime from) {
     do {
       co_await tasks_.delay(expiry_page_pause);
     } while (figures_.woken > woken_before && host_.is_backed_up() &&
-             host_.open_store() != nullptr);
+             host_.expiry_store() != nullptr);
   }
   co_return base::Result<void>{};
 }
 
-Task<base::Result<Expirer::Page>> Expirer::read(base::StateStore* store,
-                                                base::StateStore::DueQuery query) {
-  if (auto* const expiring = dynamic_cast<base::ExpiryStore*>(store)) {
-    co_return co_await tasks_.ask<Page>(&base::ExpiryStore::list_expired, expiring, query);
-  }
-  const auto due = co_await tasks_.ask<std::vector<base::StateStore::Due>>(
-      &base::StateStore::list_due, store, query);
-  if (!due.ok()) {
-    co_return due.error();
-  }
-  Page without_fields;
-  for (const base::StateStore::Due& each : *due) {
-    without_fields.push_back({each});
-  }
-  co_return without_fields;
-}
-
 Task<base::Result<void>> Expirer::expire(const Page& page) {
-  auto* const store = dynamic_cast<base::ExpiryStore*>(host_.open_store());
+  base::ExpiryStore* const store = host_.expiry_store();
   // The fields decide, because a stored due time may be too early, and the clock may have gone
   // back.
   const base::WallTime now = clock_.wall_now();

@@ -28,7 +28,7 @@ class Expirer {
    public:
     virtual ~Host() = default;
     /// Null while the node cannot use it.
-    [[nodiscard]] virtual base::StateStore* open_store() const = 0;
+    [[nodiscard]] virtual base::ExpiryStore* expiry_store() const = 0;
     /// The slots of batches that this node holds or could claim.
     [[nodiscard]] virtual std::bitset<256> batch_slots() const = 0;
     /// 0 unless this node holds the batch's slot, and the batch has no activation.
@@ -67,7 +67,6 @@ class Expirer {
   void sweep_from(base::WallTime time);
   Task<> run_passes();
   Task<base::Result<void>> pass(base::WallTime from);
-  Task<base::Result<Page>> read(base::StateStore* store, base::StateStore::DueQuery query);
   Task<base::Result<void>> expire(const Page& page);
   void wake(const std::string& name) { figures_.woken += host_.wake(name) ? 1 : 0; }
 

@@ -45,7 +45,9 @@ class ExpirerTest : public ::testing::Test, private Expirer::Host {
                    [this](base::ByteView, base::WallTime) { return judge_(); }};
 
  private:
-  base::StateStore* open_store() const override { return &states_.store(); }
+  base::ExpiryStore* expiry_store() const override {
+    return dynamic_cast<base::ExpiryStore*>(&states_.store());
+  }
   std::bitset<256> batch_slots() const override { return std::bitset<256>{}.set(); }
   std::uint64_t epoch_of_sleeper(const std::string& name) const override {
     return name == "awake" ? 0 : 1;

@@ -83,7 +83,9 @@ class Waker final : private WaitingLists::Host,
     lists_.wake_next(number, count);
   }
   void set_has_sleepers(bool has_sleepers) override { news_->has_sleepers = has_sleepers; }
-  [[nodiscard]] base::StateStore* open_store() const override;
+  [[nodiscard]] base::ExpiryStore* expiry_store() const override {
+    return dynamic_cast<base::ExpiryStore*>(open_store());
+  }
   [[nodiscard]] std::bitset<256> batch_slots() const override;
   [[nodiscard]] std::uint64_t epoch_of_sleeper(const std::string& name) const override;
   void on_marks_removed() override;
@@ -95,6 +97,7 @@ class Waker final : private WaitingLists::Host,
   void on_page(Query query, const base::Result<std::vector<Due>>& page);
   void note_inherited(const std::string& sender);
   void await_inherited();
+  [[nodiscard]] base::StateStore* open_store() const;
   [[nodiscard]] bool is_active() const;
   [[nodiscard]] bool has_old_snapshot() const;
 
