@@ -192,21 +192,26 @@ std::shared_ptr<ScheduleWatch> NodeCore::make_schedule_watch() {
   });
 }
 
-std::unique_ptr<ScheduleSweep> NodeCore::make_schedule_sweep() {
+void NodeCore::make_chores() {
   const auto list = [this](base::StateStore::PageQuery query) {
     list_states(std::move(query), [this](const auto& page) { schedule_sweep_->take(page); });
   };
   const auto wake = [this](const std::string& name) {
     (void)actors::ActorRef<ScheduleActor>{names_.ref(name)}.tell(LookAtSchedule{});
   };
-  return std::make_unique<ScheduleSweep>(clock_, ScheduleSweep::Host{list, wake});
-}
+  schedule_sweep_ = std::make_unique<ScheduleSweep>(clock_, ScheduleSweep::Host{list, wake});
 
-bool NodeCore::leads_batches() const {
-  return leader_of_batches(cluster_->members()) == id();
-}
-
-std::unique_ptr<MarkRepair> NodeCore::make_mark_repair() {
+  const auto store = [this] { return open_states().lock(); };
+  const auto post = [this](std::function<void()> function) { loop_.post(std::move(function)); };
+  const auto leads = [this] { return leader_of_batches(cluster_->members()) == id(); };
+  const auto setter_of = [this](const std::string& setting) {
+    return [this, setting](base::Bytes value) {
+      hosting_.claims().set({{setting, std::move(value)}});
+    };
+  };
+  const auto find = [this](const std::string& name) { return names_.ref(name); };
+  stranded_batches_ = std::make_unique<StrandedBatches>(
+      clock_, StrandedBatches::Host{store, find, post, leads, setter_of(StrandedBatches::setting)});
   // Each sender answers an inquiry after a save, whatever its protocol is.
   const auto refresh = [this](const std::string& name, std::function<void(bool)> done) {
     actors::send_request(names_.ref(name),
@@ -216,14 +221,8 @@ std::unique_ptr<MarkRepair> NodeCore::make_mark_repair() {
                            done(reply->kind == actors::BlockKind::reply);
                          });
   };
-  return std::make_unique<MarkRepair>(
-      clock_,
-      MarkRepair::Host{[this] { return open_states().lock(); }, refresh,
-                       [this](std::function<void()> function) { loop_.post(std::move(function)); },
-                       [this] { return leads_batches(); },
-                       [this](base::Bytes progress) {
-                         hosting_.claims().set({{MarkRepair::setting, std::move(progress)}});
-                       }});
+  mark_repair_ = std::make_unique<MarkRepair>(
+      clock_, MarkRepair::Host{store, refresh, post, leads, setter_of(MarkRepair::setting)});
 }
 
 void NodeCore::follow_marks() {
@@ -236,18 +235,6 @@ void NodeCore::follow_marks() {
   system_.core().observer().work().set_marks_partial(MarkRepair::is_needed(view));
   mark_repair_->tick(view);
   stranded_batches_->tick(view.unmarked_at, settings[StrandedBatches::setting]);
-}
-
-std::unique_ptr<StrandedBatches> NodeCore::make_stranded_batches() {
-  return std::make_unique<StrandedBatches>(
-      clock_, StrandedBatches::Host{
-                  [this] { return open_states().lock(); },
-                  [this](const std::string& name) { return names_.ref(name); },
-                  [this](std::function<void()> function) { loop_.post(std::move(function)); },
-                  [this] { return leads_batches(); },
-                  [this](base::Bytes value) {
-                    hosting_.claims().set({{StrandedBatches::setting, std::move(value)}});
-                  }});
 }
 
 void NodeCore::note_member(const registry::Member& member, const char* news, std::string why) {
@@ -277,9 +264,7 @@ base::Result<void> NodeCore::start() {
                                 std::make_shared<BatchTurns>());
   (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
   (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
-  schedule_sweep_ = make_schedule_sweep();
-  stranded_batches_ = make_stranded_batches();
-  mark_repair_ = make_mark_repair();
+  make_chores();
   system_.core().set_keeps_history();
   kinds_.note_announced();
   enums_.begin(kinds_);

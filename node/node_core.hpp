@@ -199,14 +199,12 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] registry::Self self() const;
   [[nodiscard]] Hosting::Parts parts_of_hosting();
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
-  [[nodiscard]] std::unique_ptr<ScheduleSweep> make_schedule_sweep();
   [[nodiscard]] std::shared_ptr<ScheduleWatch> make_schedule_watch();
   /// Calls `take` on the cluster thread.
   void list_states(base::StateStore::PageQuery query,
                    base::StateStore::Callback<base::StateStore::Page> take);
-  [[nodiscard]] std::unique_ptr<StrandedBatches> make_stranded_batches();
-  [[nodiscard]] std::unique_ptr<MarkRepair> make_mark_repair();
-  [[nodiscard]] bool leads_batches() const;
+  /// What looks after the stored schedules and batches.
+  void make_chores();
   void follow_marks();
   /// Adds an event such as "n2 is down".
   void note_member(const registry::Member& member, const char* news, std::string why = {});
