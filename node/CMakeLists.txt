@@ -84,7 +84,7 @@ troupe_module(node
     monitoring/queues.cpp monitoring/span_exporter.cpp monitoring/topic_clients.cpp
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp
     monitoring/worker_load.cpp monitoring/crash_watch.cpp monitoring/unreadable_watch.cpp
-    names/cluster_store.cpp names/death_registry.cpp names/death_note.cpp names/join_report.cpp
+    names/cluster_store.cpp names/death_registry.cpp names/join_report.cpp
     names/loss_watch.cpp
     names/names_access.cpp names/shared_names.cpp names/steadiness.cpp names/store_identity.cpp
     process/build_id.cpp process/death_watch.cpp process/fatal_signals.cpp process/heap.cpp

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
 
@@ -35,10 +34,15 @@ struct DeathNote {
   std::uint32_t fingerprint = 0;
   std::uint32_t is_own = 0;
 
-  [[nodiscard]] base::ProcessDeath death() const;
+  [[nodiscard]] base::ProcessDeath death() const {
+    return {.process = std::string{process.view()},
+            .cause = std::string{cause.view()},
+            .actor = std::string{actor.view()},
+            .child = std::string{child.view()},
+            .message = std::string{message.view()},
+            .fingerprint = fingerprint,
+            .is_own = is_own != 0};
+  }
 };
-
-/// The whole notes in a folder, by their paths.
-[[nodiscard]] std::map<std::string, base::ProcessDeath> read_death_notes(const std::string& folder);
 
 }  // namespace troupe::node

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <future>
+#include <map>
 #include <system_error>
 #include <utility>
 
@@ -17,6 +19,24 @@ namespace troupe::node {
 
 using registry::Ending;
 using Entry = registry::LogEntry;
+
+namespace {
+
+/// The whole notes in a folder, by their paths.
+std::map<std::string, base::ProcessDeath> read_death_notes(const std::string& folder) {
+  std::map<std::string, base::ProcessDeath> deaths;
+  std::error_code ignored;  // a missing folder has no notes
+  for (const auto& file : std::filesystem::directory_iterator{folder, ignored}) {
+    DeathNote note;
+    if (file.path().extension() == DeathNote::file_ending &&
+        std::ifstream{file.path()}.read(reinterpret_cast<char*>(&note), sizeof note)) {
+      deaths.emplace(file.path().string(), note.death());
+    }
+  }
+  return deaths;
+}
+
+}  // namespace
 
 class SharedNames::State final : public store::StateMachine {
  public:
