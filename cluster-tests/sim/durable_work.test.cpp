@@ -470,7 +470,7 @@ TEST_F(DurableWork, ANameThatOnlyReadLeavesNothingAlthoughItsNodeDies) {
   ASSERT_TRUE(world.states().has_row("n1/reader"));
   EXPECT_TRUE(world.run_until([&] { return !world.states().has_row("n1/reader"); }, 4min));
   EXPECT_EQ(seen_.objects, 1);
-  EXPECT_FALSE(world.node("n3").core().names().contains("n1/reader"));
+  EXPECT_FALSE(world.node("n3").core().names().known_ref("n1/reader"));
 }
 
 }  // namespace

@@ -66,10 +66,6 @@ actors::AnyRef NameDirectory::known_ref(const std::string& name) {
   });
 }
 
-bool NameDirectory::contains(const std::string& name) const {
-  return use(name).has_value();
-}
-
 bool NameDirectory::understands(const std::string& name, std::uint32_t type) const {
   return with_sink(name, false,
                    [type](const NameSink* sink) { return sink != nullptr && sink->understood_ == type; });

@@ -43,7 +43,6 @@ class NameDirectory {
   [[nodiscard]] actors::AnyRef ref(const std::string& name);
   /// Like ref(), but empty if the name has no sink yet.
   [[nodiscard]] actors::AnyRef known_ref(const std::string& name);
-  [[nodiscard]] bool contains(const std::string& name) const;
   /// Remembers for each name one type of message that its class is known to have.
   [[nodiscard]] bool understands(const std::string& name, std::uint32_t type) const;
   void note_understood(const std::string& name, std::uint32_t type);
