@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstring>
 #include <iterator>
 #include <system_error>
 #include <utility>
@@ -26,7 +27,6 @@ namespace troupe::node {
 
 namespace {
 
-constexpr long pidfd_open_call = 434;  // on all architectures; older headers lack it
 /// For ends of which no descriptor tells.
 constexpr base::Duration end_poll_interval_min = std::chrono::milliseconds{1};
 constexpr base::Duration end_poll_interval_max = std::chrono::milliseconds{50};
@@ -53,18 +53,8 @@ constexpr std::size_t read_bytes = std::size_t{64} << 10U;
 constexpr int last_reads_max = 16;
 
 std::string name_of_signal(int signal) {
-  constexpr std::pair<int, const char*> names[] = {
-      {SIGABRT, "SIGABRT"}, {SIGALRM, "SIGALRM"}, {SIGBUS, "SIGBUS"},   {SIGFPE, "SIGFPE"},
-      {SIGHUP, "SIGHUP"},   {SIGILL, "SIGILL"},   {SIGINT, "SIGINT"},   {SIGKILL, "SIGKILL"},
-      {SIGPIPE, "SIGPIPE"}, {SIGQUIT, "SIGQUIT"}, {SIGSEGV, "SIGSEGV"}, {SIGSYS, "SIGSYS"},
-      {SIGTERM, "SIGTERM"}, {SIGTRAP, "SIGTRAP"}, {SIGUSR1, "SIGUSR1"}, {SIGUSR2, "SIGUSR2"},
-      {SIGXCPU, "SIGXCPU"}, {SIGXFSZ, "SIGXFSZ"}};
-  for (const auto& [number, name] : names) {
-    if (number == signal) {
-      return name;
-    }
-  }
-  return "the signal " + std::to_string(signal);
+  const char* const name = ::sigabbrev_np(signal);
+  return name != nullptr ? std::string{"SIG"} + name : "the signal " + std::to_string(signal);
 }
 
 /// A file in memory. Unlike a pipe it takes any size at once, also from a child that reads nothing.
@@ -212,7 +202,7 @@ base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
     return launched.error();
   }
   id_ = *launched;
-  process_ = Descriptor{static_cast<int>(::syscall(pidfd_open_call, id_, 0))};
+  process_ = Descriptor{static_cast<int>(::syscall(SYS_pidfd_open, id_, 0))};
   last_change_at_ = clock_.now();
   plan_memory_poll(0, {});
   return {};

@@ -1,19 +1,14 @@
 #include "node/child/launch.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
-#include <charconv>
 #include <csignal>
-#include <string_view>
 #include <system_error>
 
 // Between vfork() and execve() the child runs in its parent's memory. It allocates nothing there,
@@ -25,7 +20,6 @@ namespace troupe::node {
 
 namespace {
 
-constexpr long close_range_call = 436;  // on all architectures; older headers lack it
 constexpr int exit_not_started = 127;
 
 struct LaunchVectors {
@@ -50,28 +44,6 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   return pointers;
 }
 
-/// For kernels without close_range(), where a call for each possible number takes many
-/// milliseconds.
-bool close_listed_descriptors(int first) {
-  const int folder = ::open("/proc/self/fd", O_RDONLY | O_DIRECTORY);
-  alignas(dirent64) std::array<char, 4'096> entries;
-  long size = 0;
-  while ((size = ::syscall(SYS_getdents64, folder, entries.data(), entries.size())) > 0) {
-    for (long at = 0; at < size;) {
-      const auto* const entry = reinterpret_cast<const dirent64*>(entries.data() + at);
-      const std::string_view name{entry->d_name};
-      int number = -1;
-      (void)std::from_chars(name.data(), name.data() + name.size(), number);
-      if (number >= first && number != folder) {
-        ::close(number);
-      }
-      at += entry->d_reclen;
-    }
-  }
-  ::close(folder);
-  return size == 0;
-}
-
 bool arrange_descriptors(std::vector<int>& descriptors) {
   const int count = static_cast<int>(descriptors.size());
   for (int& descriptor : descriptors) {
@@ -92,13 +64,7 @@ bool arrange_descriptors(std::vector<int>& descriptors) {
       return false;
     }
   }
-  // Libraries open files without O_CLOEXEC.
-  if (rlimit open{}; ::syscall(close_range_call, count, ~0U, 0) != 0 &&
-                     !close_listed_descriptors(count) && ::getrlimit(RLIMIT_NOFILE, &open) == 0) {
-    for (; static_cast<rlim_t>(number) < open.rlim_cur; ++number) {
-      ::close(number);
-    }
-  }
+  ::closefrom(count);  // libraries open files without O_CLOEXEC
   return true;
 }
 

@@ -97,11 +97,7 @@ FreeHeap count_free_heap() {
   if (other_allocators().tcmalloc_property != nullptr) {
     return free_heap_of_tcmalloc();
   }
-#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33
   return {.mapped = ::mallinfo2().fordblks};
-#else
-  return {};
-#endif
 }
 
 void purge_heap() {
@@ -115,9 +111,7 @@ void purge_heap() {
   if (others.mimalloc_purge != nullptr) {
     purge_mimalloc();
   }
-#ifdef __GLIBC__
   ::malloc_trim(0);
-#endif
 }
 
 }  // namespace troupe::node

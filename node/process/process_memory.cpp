@@ -35,14 +35,12 @@ std::uint64_t soft_limit(decltype(RLIMIT_AS) resource) {
 
 /// glibc gives each thread a heap that reserves 64 MB of addresses, which no other thread can use.
 /// They would use up `ulimit -v` before the bound is reached.
-void share_heaps_within([[maybe_unused]] std::uint64_t addresses) {
-#ifdef __GLIBC__
+void share_heaps_within(std::uint64_t addresses) {
   constexpr std::uint64_t addresses_a_heap = std::uint64_t{1} << 30U;
   if (addresses != 0 && ::secure_getenv("MALLOC_ARENA_MAX") == nullptr) {
     const std::uint64_t heaps = std::clamp<std::uint64_t>(addresses / addresses_a_heap, 1, 256);
     ::mallopt(M_ARENA_MAX, static_cast<int>(heaps));  // NOLINT(concurrency-mt-unsafe): it locks
   }
-#endif
 }
 
 /// The value of a line such as "VmRSS: 12 kB" of /proc/self/status, in bytes. 0 if there is none.
