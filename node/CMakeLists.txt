@@ -7,7 +7,7 @@ troupe_module(node
     child/child_process.hpp child/command_template.hpp child/command_worker.hpp child/descriptor.hpp
     child/environment.hpp child/group_keeper.hpp child/launch.hpp child/output_end.hpp
     child/own_program.hpp child/process_tree.hpp child/process_worker.hpp child/worker_channel.hpp
-    child/worker_loop.hpp child/worker_numbers.hpp
+    child/worker_loop.hpp
     config/config.hpp config/config_sources.hpp config/pool_settings.hpp
     control/conditions.hpp control/control_actor.hpp control/outbox_control.hpp control/overload.hpp
     control/why.hpp

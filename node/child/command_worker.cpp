@@ -117,9 +117,9 @@ base::Result<void> CommandWorker::host(
     std::error_code ignored;  // the command may have another working folder
     variables.push_back("TROUPE_KEYS=" + std::filesystem::absolute(pool.keys, ignored).string());
   }
-  const auto setup = std::make_shared<const Setup>(Setup{name, pool, std::move(command).value(),
-                                                         environment_without_secrets(variables),
-                                                         node_stop, std::move(access)});
+  const auto setup = std::make_shared<const Setup>(name, pool, std::move(command).value(),
+                                                   environment_without_secrets(variables),
+                                                   node_stop, std::move(access));
   // Otherwise this node would take jobs, only to fail them.
   if (const auto program = find_program(pool.command.front(), setup->environment, pool.folder);
       !program.ok()) {
@@ -146,6 +146,15 @@ base::Result<void> CommandWorker::host(
   options.own_process = false;
   options.process_bytes_max = options.process_jobs_max = 0;
   return kinds.add(std::move(kind));
+}
+
+std::shared_ptr<const std::size_t> CommandWorker::take_number() const {
+  const base::MutexLock lock{setup_->mutex};
+  auto& numbers = setup_->numbers;
+  const auto unused = std::ranges::find_if(numbers, [](const auto& one) { return one.expired(); });
+  auto number = std::make_shared<const std::size_t>(unused - numbers.begin());
+  (unused != numbers.end() ? *unused : numbers.emplace_back()) = number;
+  return number;
 }
 
 std::vector<std::string> CommandWorker::environment_for(const actors::JobContext& job,
@@ -215,19 +224,18 @@ void CommandWorker::run(const actors::MessageBlock& message) {
           ? base::time_never
           : base::later(clock.now(), (message.deadline - now()) / 10 * 9);
   // It outlives the child, so a command that is being stopped keeps its device.
-  const WorkerNumbers::Lease worker{*setup_->numbers};
-  const auto child =
-      ChildProcess::start({.launch = {.program = std::move(program).value(),
-                                      .arguments = std::move(arguments).value(),
-                                      .environment = environment_for(job, worker.number()),
-                                      .folder = pool.folder},
-                           .input = input,
-                           .grace = pool.grace,
-                           .memory_bytes_max = pool.options.process_bytes_max,
-                           .on_output = on_output,
-                           .rest = ChildProcess::rest_of(pool),
-                           .rest_until = rest_until},
-                          clock);
+  const auto number = take_number();
+  const auto child = ChildProcess::start({.launch = {.program = std::move(program).value(),
+                                                     .arguments = std::move(arguments).value(),
+                                                     .environment = environment_for(job, *number),
+                                                     .folder = pool.folder},
+                                          .input = input,
+                                          .grace = pool.grace,
+                                          .memory_bytes_max = pool.options.process_bytes_max,
+                                          .on_output = on_output,
+                                          .rest = ChildProcess::rest_of(pool),
+                                          .rest_until = rest_until},
+                                         clock);
   if (!child.ok()) {
     give_back(child.error().context);
     return;

@@ -9,9 +9,9 @@
 
 #include "actors/activation.hpp"
 #include "actors/actor.hpp"
+#include "base/mutex.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/command_template.hpp"
-#include "node/child/worker_numbers.hpp"
 #include "node/config/config.hpp"
 #include "node/hosting/kinds.hpp"
 
@@ -38,7 +38,8 @@ class CommandWorker final : public actors::Actor {
     std::vector<std::string> environment;
     std::stop_token node_stop;
     std::shared_ptr<const actors::detail::ClusterAccess> access;  ///< null in a simulation
-    std::unique_ptr<WorkerNumbers> numbers = std::make_unique<WorkerNumbers>();
+    mutable base::Mutex mutex{};
+    mutable std::vector<std::weak_ptr<const std::size_t>> numbers TROUPE_GUARDED_BY(mutex){};
   };
 
   /// Fails with invalid_argument, already_exists, or not_found if the program, its folder or its
@@ -59,6 +60,9 @@ class CommandWorker final : public actors::Actor {
   };
 
   [[nodiscard]] static const actors::ActorType& type();
+  /// The lowest number that no other command of the pool has on this node, so it stays below the
+  /// number of workers, however they are replaced. It is taken while the result lives.
+  [[nodiscard]] std::shared_ptr<const std::size_t> take_number() const;
   [[nodiscard]] std::vector<std::string> environment_for(const actors::JobContext& job,
                                                          std::size_t worker) const;
   void run(const actors::MessageBlock& message);
