@@ -11,6 +11,7 @@
 #include "base/json/json.hpp"
 #include "base/json/type_text.hpp"
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::node {
 
@@ -131,13 +132,10 @@ bool take_command_word(std::string_view& text, std::string& word) {
 }
 
 bool is_field_name(std::string_view name) {
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
-  const auto fits = [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '-' ||
-           is_digit(c) || static_cast<unsigned char>(c) >= 0x80;
+  const auto fits = [](unsigned char c) {
+    return base::is_ascii_letter_or_digit(c) || c == '_' || c == '-' || c >= 0x80;
   };
-  return !name.empty() && !is_digit(name.front()) && name.front() != '-' &&
-         std::ranges::all_of(name, fits);
+  return !name.empty() && name.find_first_of("0123456789-") != 0 && std::ranges::all_of(name, fits);
 }
 
 /// What stands between the braces, if the text begins with a placeholder. Else empty.

@@ -144,12 +144,14 @@ class WorkerLoop::Host final : public actors::ProcessHost {
     access_->keys = first.keys;
   }
 
-  void on_checkpoint(const actors::detail::JobState& job) override { loop_.send_checkpoint(job); }
+  void on_checkpoint(const actors::detail::JobState& job) override {
+    loop_.send_for(job, {.what = WorkerNews::What::checkpoint});
+  }
   void on_output(const actors::detail::JobState& job, std::string_view part) override {
-    loop_.send_of_program(job, {.what = WorkerNews::What::output, .output = std::string{part}});
+    loop_.send_for(job, {.what = WorkerNews::What::output, .output = std::string{part}});
   }
   void on_grace(const actors::detail::JobState& job, bool begins) override {
-    loop_.send_of_program(
+    loop_.send_for(
         job, {.what = begins ? WorkerNews::What::grace_begins : WorkerNews::What::grace_ends});
   }
   [[nodiscard]] std::optional<base::Duration> time_left(
@@ -382,25 +384,17 @@ void WorkerLoop::watch_progress() {
   (void)system_.timers().add(clock_.now() + progress_interval, [this] { watch_progress(); });
 }
 
-/// The handler's own thread writes it. So it is in the socket before a crash can follow, and a loop
-/// of checkpoints waits for the node instead of filling memory.
-void WorkerLoop::send_checkpoint(const actors::detail::JobState& job) {
+/// The handler's own thread writes the news. So a checkpoint is in the socket before a crash can
+/// follow, and a loop of checkpoints waits for the node instead of filling memory.
+void WorkerLoop::send_for(const actors::detail::JobState& job, WorkerNews news) {
   if (serving_process == 0) {
     return;  // a child that a handler has forked has no channel
   }
   const base::MutexLock lock{job_mutex_};
+  if (news.what == WorkerNews::What::checkpoint) {
+    news.reply = job.checkpoint().value;  // under the lock, so that the latest one is sent last
+  }
   // A thread that an earlier job has left behind must not write to the present one.
-  if (job_.get() == &job) {
-    send({.what = WorkerNews::What::checkpoint, .reply = job.checkpoint().value});
-  }
-}
-
-/// Of a program that the handler runs, whose pipes the node does not see.
-void WorkerLoop::send_of_program(const actors::detail::JobState& job, const WorkerNews& news) {
-  if (serving_process == 0) {
-    return;
-  }
-  const base::MutexLock lock{job_mutex_};
   if (job_.get() == &job) {
     send(news);
   }

@@ -45,8 +45,7 @@ class WorkerLoop final : private actors::Scheduler {
   void report();
   [[nodiscard]] std::vector<CountedMetric> new_metrics();
   void watch_progress();
-  void send_of_program(const actors::detail::JobState& job, const WorkerNews& news);
-  void send_checkpoint(const actors::detail::JobState& job);
+  void send_for(const actors::detail::JobState& job, WorkerNews news);
   void await_stop_signal();
   void send(const WorkerNews& news) TROUPE_REQUIRES(job_mutex_);
   void wake() const;
