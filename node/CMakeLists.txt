@@ -4,7 +4,7 @@ troupe_module(node
     node_drain.hpp rule_keeper.hpp store_choice.hpp troupe.hpp
     check/check_report.hpp check/state_check.hpp check/state_trial.hpp
     check/batch_jobs.hpp check/work_trial.hpp monitoring/unreadable_watch.hpp
-    child/child_process.hpp child/command_template.hpp child/command_worker.hpp child/descriptor.hpp
+    child/child_process.hpp child/command_template.hpp child/command_worker.hpp
     child/environment.hpp child/group_keeper.hpp child/launch.hpp child/output_end.hpp
     child/own_program.hpp child/process_tree.hpp child/process_worker.hpp child/worker_channel.hpp
     child/worker_loop.hpp

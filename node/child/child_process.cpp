@@ -58,8 +58,8 @@ std::string name_of_signal(int signal) {
 }
 
 /// A file in memory. Unlike a pipe it takes any size at once, also from a child that reads nothing.
-Descriptor file_with(std::string_view text) {
-  Descriptor file{::memfd_create("troupe-input", MFD_CLOEXEC)};
+base::Descriptor file_with(std::string_view text) {
+  base::Descriptor file{::memfd_create("troupe-input", MFD_CLOEXEC)};
   for (std::size_t at = 0; file && at < text.size();) {
     const ssize_t written =
         ::pwrite(file.number(), text.data() + at, text.size() - at, static_cast<off_t>(at));
@@ -177,19 +177,19 @@ base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
     return group_slot.error();
   }
   group_slot_ = what.group_slot = *group_slot;
-  const Descriptor input_file = input.empty() ? Descriptor{} : file_with(input);
-  bell_ = Descriptor{::eventfd(0, EFD_CLOEXEC)};
+  const base::Descriptor input_file = input.empty() ? base::Descriptor{} : file_with(input);
+  bell_ = base::Descriptor{::eventfd(0, EFD_CLOEXEC)};
   if (!bell_ || (!input.empty() && !input_file)) {
     return error_of_system("a child process gets no descriptors");
   }
-  std::array<Descriptor, 2> write_ends;
+  std::array<base::Descriptor, 2> write_ends;
   for (std::size_t stream = 0; stream < streams_.size(); ++stream) {
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
       return error_of_system("a child process gets no pipe");
     }
-    streams_.at(stream) = Descriptor{ends[0]};
-    write_ends.at(stream) = Descriptor{ends[1]};
+    streams_.at(stream) = base::Descriptor{ends[0]};
+    write_ends.at(stream) = base::Descriptor{ends[1]};
   }
   if (is_short_of_descriptors(write_ends[1].number())) {
     errno = EMFILE;
@@ -202,7 +202,7 @@ base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
     return launched.error();
   }
   id_ = *launched;
-  process_ = Descriptor{static_cast<int>(::syscall(SYS_pidfd_open, id_, 0))};
+  process_ = base::Descriptor{static_cast<int>(::syscall(SYS_pidfd_open, id_, 0))};
   last_change_at_ = clock_.now();
   plan_memory_poll(0, {});
   return {};
@@ -356,7 +356,7 @@ void ChildProcess::poll_processor(base::TimePoint now) {
 }
 
 void ChildProcess::note_cut_off() {
-  const auto has_writer = [](const Descriptor& pipe) {
+  const auto has_writer = [](const base::Descriptor& pipe) {
     pollfd polled{pipe.number(), 0, 0};  // so only a hang-up counts
     return pipe && ::poll(&polled, 1, 0) == 0;
   };
@@ -431,7 +431,7 @@ void ChildProcess::kill_group() {
 }
 
 void ChildProcess::read_output(Stream stream) {
-  Descriptor& pipe = streams_.at(static_cast<std::size_t>(stream));
+  base::Descriptor& pipe = streams_.at(static_cast<std::size_t>(stream));
   std::array<char, read_bytes> buffer;
   const ssize_t size = TEMP_FAILURE_RETRY(::read(pipe.number(), buffer.data(), buffer.size()));
   if (size <= 0) {
@@ -535,7 +535,7 @@ void ChildProcess::finish() {
   memory_poll_at_ = base::time_never;
   group_slot_->group = 0;
   for (const Stream stream : {Stream::output, Stream::errors}) {
-    const Descriptor& pipe = streams_.at(static_cast<std::size_t>(stream));
+    const base::Descriptor& pipe = streams_.at(static_cast<std::size_t>(stream));
     for (int reads = 0; pipe && reads < last_reads_max; ++reads) {
       if (pollfd polled{pipe.number(), POLLIN, 0}; TEMP_FAILURE_RETRY(::poll(&polled, 1, 0)) != 1) {
         break;

@@ -17,8 +17,8 @@
 #include "actors/state/job_context.hpp"
 #include "base/cgroup.hpp"
 #include "base/clock.hpp"
+#include "base/descriptor.hpp"
 #include "base/errors.hpp"
-#include "node/child/descriptor.hpp"
 #include "node/child/launch.hpp"
 #include "node/child/output_end.hpp"
 
@@ -196,9 +196,9 @@ class ChildProcess {
   pid_t id_ = 0;
   std::vector<pid_t> other_groups_;  ///< of its descendants, when it was stopped
   std::vector<pid_t> survivors_;     ///< of all these groups, when they were last searched
-  Descriptor process_;               ///< a pidfd, unless the kernel has none
-  Descriptor bell_;                  ///< of stop()
-  std::array<Descriptor, 2> streams_;
+  base::Descriptor process_;         ///< a pidfd, unless the kernel has none
+  base::Descriptor bell_;            ///< of stop()
+  std::array<base::Descriptor, 2> streams_;
   std::atomic<bool> was_stopped_{false};
   Stage stage_ = Stage::running;
   bool is_reaped_ = false;

@@ -23,8 +23,8 @@ class ChildProcessTest : public ::testing::Test {
   void start(const std::string& script, ChildProcess::Options options = {}) {
     std::array<int, 2> ends{};
     ASSERT_EQ(::pipe2(ends.data(), O_CLOEXEC), 0);
-    life_ = Descriptor{ends[0]};
-    const Descriptor other_end{ends[1]};
+    life_ = base::Descriptor{ends[0]};
+    const base::Descriptor other_end{ends[1]};
     options.launch = {.program = "/bin/sh",
                       .arguments = {"sh", "-c", script},
                       .environment = environment_without_secrets({}),
@@ -48,7 +48,7 @@ class ChildProcessTest : public ::testing::Test {
   }
 
   base::SteadyClock clock_;
-  Descriptor life_;
+  base::Descriptor life_;
   std::unique_ptr<ChildProcess> child_;
 };
 
@@ -69,7 +69,7 @@ TEST_F(ChildProcessTest, KeepsOnlyTheEndOfItsOutput) {
 }
 
 TEST_F(ChildProcessTest, InheritsNoDescriptorAndNoIgnoredOrBlockedSignal) {
-  const Descriptor leaky{::fcntl(STDERR_FILENO, F_DUPFD, 100)};
+  const base::Descriptor leaky{::fcntl(STDERR_FILENO, F_DUPFD, 100)};
   EXPECT_EQ(output_of("test -e /proc/$$/fd/" + std::to_string(leaky.number()) + " || echo closed"),
             "closed\n");
   sigset_t blocked{};

@@ -123,7 +123,7 @@ void GroupKeeper::give_back(GroupSlot& group_slot) {
 }
 
 base::Result<void> GroupKeeper::make_table() {
-  table_ = Descriptor{::memfd_create("troupe-groups", MFD_CLOEXEC)};
+  table_ = base::Descriptor{::memfd_create("troupe-groups", MFD_CLOEXEC)};
   const bool has_size = table_ && ::ftruncate(table_.number(), group_table_bytes) == 0;
   slots_ = has_size ? map_group_table(table_.number()) : nullptr;
   if (slots_ == nullptr) {
@@ -142,8 +142,8 @@ base::Result<void> GroupKeeper::start_keeper() {
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
     return error_of_system("there is no pipe for the keeper of child processes");
   }
-  const Descriptor read_end{ends[0]};
-  pipe_ = Descriptor{ends[1]};
+  const base::Descriptor read_end{ends[0]};
+  pipe_ = base::Descriptor{ends[1]};
   Launch keeper{.program = OwnProgram::path,
                 .arguments = {keeper_name},
                 .environment = OwnProgram::get().environment(),

@@ -5,9 +5,9 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/descriptor.hpp"
 #include "base/errors.hpp"
 #include "base/mutex.hpp"
-#include "node/child/descriptor.hpp"
 #include "node/child/launch.hpp"
 
 namespace troupe::node {
@@ -37,8 +37,8 @@ class GroupKeeper {
   base::Mutex mutex_;
   pid_t owner_ TROUPE_GUARDED_BY(mutex_) = 0;
   pid_t keeper_ TROUPE_GUARDED_BY(mutex_) = 0;
-  Descriptor table_ TROUPE_GUARDED_BY(mutex_);
-  Descriptor pipe_ TROUPE_GUARDED_BY(mutex_);
+  base::Descriptor table_ TROUPE_GUARDED_BY(mutex_);
+  base::Descriptor pipe_ TROUPE_GUARDED_BY(mutex_);
   GroupSlot* slots_ TROUPE_GUARDED_BY(mutex_) = nullptr;
   std::size_t used_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::vector<GroupSlot*> free_ TROUPE_GUARDED_BY(mutex_);

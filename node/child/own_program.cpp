@@ -119,7 +119,7 @@ std::string OwnProgram::pin_file(const std::string& file) {
                ? file
                : "/proc/self/fd/" + std::to_string(pinned->second);
   }
-  if (Descriptor open{::open(file.c_str(), O_PATH | O_CLOEXEC)}) {
+  if (base::Descriptor open{::open(file.c_str(), O_PATH | O_CLOEXEC)}) {
     const base::MutexLock lock{mutex_};
     files_.try_emplace(file, std::move(open));
   }

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "base/descriptor.hpp"
 #include "base/log_level.hpp"
 #include "base/mutex.hpp"
 #include "base/wire/message.hpp"
-#include "node/child/descriptor.hpp"
 #include "node/child/launch.hpp"
 
 namespace troupe::node {
@@ -70,7 +70,7 @@ class OwnProgram {
   base::Mutex mutex_;
   std::optional<WorkerOrder> order_ TROUPE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> texts_ TROUPE_GUARDED_BY(mutex_);
-  std::map<std::string, Descriptor> files_ TROUPE_GUARDED_BY(mutex_);
+  std::map<std::string, base::Descriptor> files_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

@@ -165,11 +165,11 @@ void ProcessWorker::begin_process() {
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     throw shortage(error_of_system("it gets no socket"));
   }
-  WorkerChannel channel{Descriptor{ends[0]}};
-  Descriptor other_end{ends[1]};
+  WorkerChannel channel{base::Descriptor{ends[0]}};
+  base::Descriptor other_end{ends[1]};
   WorkerOrder order = setup_->order;
   auto stack = std::make_unique<WorkerStack>();
-  const Descriptor stack_file = stack->open();
+  const base::Descriptor stack_file = stack->open();
   Launch what = OwnProgram::get().launch_of_worker(order, other_end.number(), stack_file.number());
   const base::Bytes input = base::to_wire(order);
   auto child = ChildProcess::start(

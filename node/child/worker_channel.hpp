@@ -10,8 +10,8 @@
 
 #include "actors/request/ask_error.hpp"
 #include "base/bytes.hpp"
+#include "base/descriptor.hpp"
 #include "base/wire/message.hpp"
-#include "node/child/descriptor.hpp"
 
 // What a node and the process of a worker say to each other. Both are the same program, so none of
 // this has a version.
@@ -83,7 +83,7 @@ class WorkerChannel {
     garbled,  ///< something else has written to the socket
   };
 
-  explicit WorkerChannel(Descriptor socket) : socket_(std::move(socket)) {}
+  explicit WorkerChannel(base::Descriptor socket) : socket_(std::move(socket)) {}
 
   template <class T>
   void queue(const T& value) {
@@ -122,7 +122,7 @@ class WorkerChannel {
   [[nodiscard]] std::optional<base::ByteView> next_bytes();
   void drop_bytes(std::size_t size);
 
-  Descriptor socket_;
+  base::Descriptor socket_;
   base::Bytes unsent_;
   std::size_t sent_bytes_ = 0;
   base::Bytes arrived_;

@@ -14,8 +14,8 @@ class WorkerChannelTest : public ::testing::Test {
   void SetUp() override {
     std::array<int, 2> ends{};
     ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
-    node_ = std::make_unique<WorkerChannel>(Descriptor{ends[0]});
-    worker_ = std::make_unique<WorkerChannel>(Descriptor{ends[1]});
+    node_ = std::make_unique<WorkerChannel>(base::Descriptor{ends[0]});
+    worker_ = std::make_unique<WorkerChannel>(base::Descriptor{ends[1]});
   }
 
   std::unique_ptr<WorkerChannel> node_;

@@ -183,7 +183,7 @@ void WorkerLoop::serve(const Kind& kind, const std::string& node) {
 WorkerLoop::WorkerLoop(const Kind& kind, const std::string& node)
     : protocol_(kind.type->protocol()),
       bell_(::eventfd(0, EFD_CLOEXEC)),
-      channel_(Descriptor{OwnProgram::channel}),
+      channel_(base::Descriptor{OwnProgram::channel}),
       system_({.node = {node, 0}, .seed = seed_of_worker(clock_)}, clock_, workers_) {
   static NoCluster no_cluster;
   TROUPE_CHECK(static_cast<bool>(bell_), "no file descriptor for a worker");

@@ -11,8 +11,8 @@
 #include "actors/observe/own_metrics.hpp"
 #include "actors/scheduler/timer_thread.hpp"
 #include "actors/scheduler/worker_pool.hpp"
+#include "base/descriptor.hpp"
 #include "base/mutex.hpp"
-#include "node/child/descriptor.hpp"
 #include "node/child/worker_channel.hpp"
 #include "node/hosting/kinds.hpp"
 
@@ -53,7 +53,7 @@ class WorkerLoop final : private actors::Scheduler {
 
   const actors::ProtocolInfo protocol_;
   const std::thread::id thread_ = std::this_thread::get_id();
-  const Descriptor bell_;
+  const base::Descriptor bell_;
   base::Mutex mutex_;
   std::deque<actors::Runnable*> runnables_ TROUPE_GUARDED_BY(mutex_);
   actors::Envelope answer_ TROUPE_GUARDED_BY(mutex_);

@@ -17,7 +17,6 @@
 #include <csignal>
 #include <cstring>
 #include <filesystem>
-#include <map>
 #include <string_view>
 
 #include "base/log.hpp"
@@ -180,7 +179,6 @@ void CrashStack::write_plain(int descriptor) const {
 std::string CrashStack::text() const {
   std::error_code ignored;
   const std::string program = std::filesystem::read_symlink(running_program, ignored);
-  std::map<std::size_t, SymbolTable> tables;
   std::string lines;
   for (std::size_t at = 0; at < std::min(count_, frames_max); ++at) {
     const Frame& frame = frames_[at];
@@ -190,8 +188,7 @@ std::string CrashStack::text() const {
       continue;
     }
     const bool is_program = *path == '\0';
-    const std::string name = tables.try_emplace(frame.file, is_program ? running_program : path)
-                                 .first->second.function_at(frame.address);
+    const std::string name = function_at(is_program ? running_program : path, frame.address);
     lines += fmt::format("\n#{} {} ({}+{:#x})", at, name.empty() ? "?" : name,
                          is_program ? program.c_str() : path, frame.address);
   }

@@ -5,7 +5,7 @@
 
 #include <array>
 
-#include "node/child/descriptor.hpp"
+#include "base/descriptor.hpp"
 #include "node/process/symbol_table.hpp"
 
 namespace troupe::node {
@@ -27,8 +27,8 @@ TEST(CrashStack, WritesTheSameAddressesWithoutTheLog) {
   ASSERT_TRUE(capture_in_named_function(stack));
   std::array<int, 2> ends{};
   ASSERT_EQ(::pipe(ends.data()), 0);
-  const Descriptor reader{ends[0]};
-  const Descriptor writer{ends[1]};
+  const base::Descriptor reader{ends[0]};
+  const base::Descriptor writer{ends[1]};
   stack.write_plain(writer.number());
   std::array<char, 1024> read{};
   ASSERT_GT(::read(reader.number(), read.data(), read.size() - 1), 0);
@@ -39,7 +39,7 @@ TEST(CrashStack, WritesTheSameAddressesWithoutTheLog) {
 
 TEST(SymbolTable, HasNoNamesForWhatIsNoProgram) {
   for (const char* path : {"/no/such/file", "/", "/dev/null", "/etc/passwd"}) {
-    EXPECT_EQ(SymbolTable{path}.function_at(0x1000), "") << path;
+    EXPECT_EQ(function_at(path, 0x1000), "") << path;
   }
 }
 

@@ -13,8 +13,8 @@
 #include <string_view>
 
 #include "base/cgroup.hpp"
+#include "base/descriptor.hpp"
 #include "base/text/classic_locale.hpp"
-#include "node/child/descriptor.hpp"
 #include "node/process/heap.hpp"
 
 namespace troupe::node {
@@ -155,7 +155,7 @@ class ProcessMeter final : public MemoryMeter {
   const std::uint64_t bound_;
   const bool is_default_;
   const base::Clock& clock_;
-  const Descriptor file_;
+  const base::Descriptor file_;
   FreeHeap free_heap_;
   std::uint64_t size_ = 0;
   std::uint64_t counted_size_ = 0;

@@ -10,10 +10,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
-#include <string_view>
+#include <span>
 
+#include "base/descriptor.hpp"
 #include "base/text/characters.hpp"
-#include "node/child/descriptor.hpp"
 
 namespace troupe::node {
 
@@ -43,42 +43,21 @@ std::string readable_symbol(std::span<const char> from) {
   return base::abridged(readable ? std::string{readable.get()} : mangled, function_name_bytes_max);
 }
 
-}  // namespace
-
-SymbolTable::SymbolTable(const char* path) {
-  const Descriptor file{::open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
-  struct stat about{};
-  if (!file || ::fstat(file.number(), &about) != 0) {
-    return;
-  }
-  const auto bytes = static_cast<std::size_t>(about.st_size);
-  if (void* const memory = ::mmap(nullptr, bytes, PROT_READ, MAP_PRIVATE, file.number(), 0);
-      memory != MAP_FAILED) {
-    file_ = {static_cast<std::byte*>(memory), bytes};
-  }
-}
-
-SymbolTable::~SymbolTable() {
-  if (!file_.empty()) {
-    ::munmap(file_.data(), file_.size());
-  }
-}
-
-std::string SymbolTable::function_at(std::uintptr_t address) const {
-  const auto head = elf_entries<ElfW(Ehdr)>(file_, 0, 1);
+std::string function_in(std::span<const std::byte> file, std::uintptr_t address) {
+  const auto head = elf_entries<ElfW(Ehdr)>(file, 0, 1);
   if (head.empty() || std::memcmp(head[0].e_ident, ELFMAG, SELFMAG) != 0) {
     return {};
   }
-  const auto sections = elf_entries<ElfW(Shdr)>(file_, head[0].e_shoff, head[0].e_shnum);
+  const auto sections = elf_entries<ElfW(Shdr)>(file, head[0].e_shoff, head[0].e_shnum);
   for (const ElfW(Shdr) & table : sections) {
     if ((table.sh_type != SHT_SYMTAB && table.sh_type != SHT_DYNSYM) ||
         table.sh_link >= sections.size()) {
       continue;
     }
-    const auto names = elf_entries<char>(file_, sections[table.sh_link].sh_offset,
-                                         sections[table.sh_link].sh_size);
+    const auto names =
+        elf_entries<char>(file, sections[table.sh_link].sh_offset, sections[table.sh_link].sh_size);
     for (const ElfW(Sym) & symbol :
-         elf_entries<ElfW(Sym)>(file_, table.sh_offset, table.sh_size / sizeof(ElfW(Sym)))) {
+         elf_entries<ElfW(Sym)>(file, table.sh_offset, table.sh_size / sizeof(ElfW(Sym)))) {
       if (address - symbol.st_value < symbol.st_size && ELF64_ST_TYPE(symbol.st_info) == STT_FUNC &&
           symbol.st_name < names.size()) {
         return readable_symbol(names.subspan(symbol.st_name));
@@ -86,6 +65,22 @@ std::string SymbolTable::function_at(std::uintptr_t address) const {
     }
   }
   return {};
+}
+
+}  // namespace
+
+std::string function_at(const char* path, std::uintptr_t address) {
+  const base::Descriptor file{::open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+  struct stat about{};
+  const auto bytes =
+      static_cast<std::size_t>(::fstat(file.number(), &about) == 0 ? about.st_size : 0);
+  void* const memory = ::mmap(nullptr, bytes, PROT_READ, MAP_PRIVATE, file.number(), 0);
+  if (memory == MAP_FAILED) {
+    return {};
+  }
+  std::string name = function_in({static_cast<const std::byte*>(memory), bytes}, address);
+  ::munmap(memory, bytes);
+  return name;
 }
 
 }  // namespace troupe::node

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "node/child/descriptor.hpp"
+#include "base/descriptor.hpp"
 #include "protocol/witness_protocol.hpp"
 
 namespace troupe::node {
@@ -20,7 +20,7 @@ class WitnessLink {
 
  private:
   const std::string socket_;
-  const Descriptor descriptor_;
+  const base::Descriptor descriptor_;
   control::WitnessNote told_;
   bool has_warned_ = false;
 };

@@ -16,7 +16,7 @@ namespace {
 std::atomic<CrashStack*> stack_for_node{nullptr};
 
 /// A new file has zeros, which are an empty stack.
-CrashStack* map_shared_stack(const Descriptor& file) {
+CrashStack* map_shared_stack(const base::Descriptor& file) {
   void* const memory =
       ::mmap(nullptr, sizeof(CrashStack), PROT_READ | PROT_WRITE, MAP_SHARED, file.number(), 0);
   return memory == MAP_FAILED ? nullptr : static_cast<CrashStack*>(memory);
@@ -36,12 +36,12 @@ WorkerStack::~WorkerStack() {
   }
 }
 
-Descriptor WorkerStack::open() {
-  Descriptor file{::memfd_create("troupe-stack", MFD_CLOEXEC)};
+base::Descriptor WorkerStack::open() {
+  base::Descriptor file{::memfd_create("troupe-stack", MFD_CLOEXEC)};
   if (file && ::ftruncate(file.number(), sizeof(CrashStack)) == 0) {
     stack_ = map_shared_stack(file);
   }
-  return stack_ != nullptr ? std::move(file) : Descriptor{};
+  return stack_ != nullptr ? std::move(file) : base::Descriptor{};
 }
 
 std::optional<CrashStack> WorkerStack::take() {
@@ -51,7 +51,7 @@ std::optional<CrashStack> WorkerStack::take() {
   return std::exchange(*stack_, {});
 }
 
-void WorkerStack::record_in(Descriptor shared) {
+void WorkerStack::record_in(base::Descriptor shared) {
   if (CrashStack* const stack = shared ? map_shared_stack(shared) : nullptr) {
     stack_for_node = stack;
     actors::guard_this_thread();

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "node/child/descriptor.hpp"
+#include "base/descriptor.hpp"
 #include "node/process/crash_stack.hpp"
 
 namespace troupe::node {
@@ -18,13 +18,13 @@ class WorkerStack {
   WorkerStack& operator=(const WorkerStack&) = delete;
 
   /// For the node, once. Returns the descriptor for the worker, or none if the system has none.
-  [[nodiscard]] Descriptor open();
+  [[nodiscard]] base::Descriptor open();
   /// For the node, after the worker's end. Returns a stack only once.
   [[nodiscard]] std::optional<CrashStack> take();
 
   /// For the worker, on the thread of its handlers. It catches only the fatal signals for which the
   /// program has no handler.
-  static void record_in(Descriptor shared);
+  static void record_in(base::Descriptor shared);
 
  private:
   CrashStack* stack_ = nullptr;

@@ -1,9 +1,0 @@
-#pragma once
-
-#include "base/descriptor.hpp"
-
-namespace troupe::node {
-
-using base::Descriptor;
-
-}  // namespace troupe::node
