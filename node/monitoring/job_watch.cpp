@@ -4,6 +4,7 @@
 #include <functional>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "actors/jobs/run_tracker.hpp"
@@ -126,21 +127,16 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system, const WorkerCo
     }
     reply.receivers.push_back(std::move(row));
   }
-  for (const auto& [pool, count] : workers) {
-    row_of_pool(reply, pool).workers = count.all;
-  }
+  // These are known also of a crew that has not answered in time.
+  std::map<std::string, std::uint64_t> running;
   for (const actors::RunningJob& job : system.core().runs().running()) {
-    if (const std::string pool = actors::WorkCounters::group_of(job.receiver, true);
-        workers.contains(pool)) {
-      control::ReceiverLoad& row = row_of_pool(reply, pool);
-      // A handler that ignores its stop has lost its worker slot.
-      row.busy_workers = std::min(row.busy_workers + 1, row.workers);
-    }
+    ++running[actors::WorkCounters::group_of(job.receiver, true)];
   }
-  // The running jobs above are known also of a crew that has not answered in time.
   for (const auto& [pool, count] : workers) {
     control::ReceiverLoad& row = row_of_pool(reply, pool);
-    row.busy_workers = std::max(row.busy_workers, std::min(count.busy, row.workers));
+    row.workers = count.all;
+    // A handler that ignores its stop has lost its worker slot.
+    row.busy_workers = std::min(std::max(running[pool], count.busy), count.all);
   }
   for (const auto& [pool, sites] :
        system.core().observer().work().quarantined(system.clock().now())) {
@@ -218,11 +214,7 @@ control::WorkLoadReply merge_work_loads(const std::vector<control::WorkLoadReply
       add_receiver_load(sums[row.receiver], row);
     }
   }
-  control::WorkLoadReply all;
-  for (auto& [receiver, sum] : sums) {
-    all.receivers.push_back(std::move(sum));
-  }
-  return all;
+  return {.receivers = std::ranges::to<std::vector>(std::views::values(sums))};
 }
 
 control::RunningJobsReply merge_running_jobs(std::vector<control::RunningJobsReply> parts,
