@@ -213,7 +213,7 @@ class Promises:
         self.assertEqual(item.fields, {"text": "again"})
 
     def test_logs_the_outage_of_a_subscription_and_its_end(self) -> None:
-        self.enterContext(patch.object(topics, "QUIET_S", 0))
+        self.enterContext(patch.object(troupe.outages, "QUIET_S", 0))
         self.enterContext(patch.object(topics, "WAIT_MS", 100))
         address = self.address.replace("17420", "17425")
         node = self.start_other_node(address)

@@ -707,7 +707,7 @@ class RoleTest(unittest.TestCase):
 
         self.enterContext(ThreadPoolExecutor()).submit(asyncio.run, work())
         eventually(is_served)
-        with patch.object(work_plan, "QUIET_S", 0), self.assertLogs("troupe") as logs:
+        with patch("troupe.outages.QUIET_S", 0), self.assertLogs("troupe") as logs:
             self.keys("revoke", "gpu")
             eventually(lambda: any("does not allow this key" in line for line in logs.output))
             self.keys("add", "gpu", "work", "resize/*")

@@ -8,10 +8,10 @@ from troupe import batches, protocol, schedules
 from troupe.arguments import DEFAULT_TIMEOUT, deadline_after
 from troupe.batches import AsyncBatch, BatchStatus
 from troupe.calls import Calls, CallsBase
-from troupe.errors import NotRun, Refused
+from troupe.errors import NotRun
 from troupe.job_sources import feed_async
 from troupe.loop_exchanges import LoopExchanges
-from troupe.missing_functions import name_in_refusal
+from troupe.node_link import Call
 from troupe.orders import BatchOrder, taking
 from troupe.pages import AsyncPages, read_by
 from troupe.schedules import ScheduleStatus
@@ -34,9 +34,9 @@ class AsyncCalls(CallsBase):
 
     async def __aenter__(self) -> Self:
         ask, patience = (protocol.CONTROL, "Health", None), self._patience
-        terms = (deadline_after(patience or ENTER_S), patience is not None, None, self._caller)
+        terms = (deadline_after(patience or ENTER_S), patience is not None, self._caller)
         try:
-            await self._exchanges.ask(protocol.REQUEST, ask, *terms)
+            await self._exchanges.ask(Call(protocol.REQUEST, ask, *terms), None)
         except NotRun as error:
             if error.outcome != "refused":  # as to a key with the role work: the node is there
                 raise
@@ -44,16 +44,6 @@ class AsyncCalls(CallsBase):
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()
-
-    async def ask(
-        self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
-    ) -> Any:
-        """Sends a message and returns the reply; see `Client.ask`. A cancelled ask may have run."""
-        try:
-            return await self._ask(protocol.REQUEST, actor, message, fields, timeout)
-        except Refused as refused:
-            name_in_refusal(refused, message)
-            raise
 
     async def subscribe(
         self, topic: str, timeout: float = DEFAULT_TIMEOUT
@@ -106,6 +96,7 @@ class AsyncCalls(CallsBase):
         """Like `Client.states`, for `async for`."""
         return AsyncPages(read_by(self._runner.run, partial(read_states, pattern)), "")
 
+    ask = awaited(Calls.ask)
     send = awaited(Calls.send)
     logs = awaited(Calls.logs)
     cancel_batches = awaited(Calls.cancel_batches)

@@ -1,6 +1,7 @@
 """Following a batch: its results and its progress. protocol/batch_protocol.hpp has the messages."""
 
 import contextlib
+import itertools
 import math
 import operator
 import time
@@ -350,7 +351,7 @@ class Batch(BatchReader, Iterator[BatchResult]):
 
     def results(self, timeout: float | timedelta | None = None) -> Iterator[BatchResult]:
         """The loop over the batch, with a `timeout` for each result."""
-        return Results(self, timeout)
+        return map(self.next, itertools.repeat(timeout))  # a generator would end at a TimedOut
 
     def replies(self, start: int = 0, timeout: float | timedelta | None = None) -> Pages[Any]:
         """Waits for the end of the batch, and gives the replies in the order of the messages.
@@ -439,15 +440,6 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
     logs = awaited(Batch.logs)
     retry_job = awaited(Batch.retry_job)
     cancel_job = awaited(Batch.cancel_job)
-
-
-@dataclass
-class Results(Iterator[BatchResult]):
-    batch: Batch
-    timeout: float | timedelta | None
-
-    def __next__(self) -> BatchResult:
-        return self.batch.next(self.timeout)
 
 
 @dataclass

@@ -12,11 +12,10 @@ from troupe import batches, pools, protocol, schedules, topics
 from troupe.arguments import DEFAULT_TIMEOUT, check_message, deadline_after
 from troupe.batches import Batch, BatchStatus
 from troupe.caller import Caller, caller_of_process
-from troupe.errors import Refused
 from troupe.exchange_pool import ExchangePool
 from troupe.job_output import read_output
 from troupe.job_sources import feed
-from troupe.missing_functions import name_in_refusal
+from troupe.node_link import Call
 from troupe.orders import BatchOrder, ScheduleOrder, taking
 from troupe.pages import Pages, read_by
 from troupe.schedules import ScheduleStatus
@@ -76,8 +75,8 @@ class CallsBase:
         is_given = timeout is not DEFAULT_TIMEOUT
         keeps_dialing = is_given or self._patience is not None
         deadline = deadline_after(timeout if is_given else self._servers.timeout)
-        ask, schemas = (actor, message, fields), self._schemas if check else None
-        return self._exchanges.ask(kind, ask, deadline, keeps_dialing, schemas, self._caller)
+        call = Call(kind, (actor, message, fields), deadline, keeps_dialing, self._caller)
+        return self._exchanges.ask(call, self._schemas if check else None)
 
     def _control(self, message: str, fields: Any, timeout: float) -> Any:
         return self._ask(protocol.REQUEST, protocol.CONTROL, message, fields, timeout, check=False)
@@ -116,11 +115,7 @@ class Calls(CallsBase):
         After the loss of a node, a message with `once` or `idempotent` is sent again.
         A streamed reply is an iterator.
         """
-        try:
-            return self._ask(protocol.REQUEST, actor, message, fields, timeout)
-        except Refused as refused:
-            name_in_refusal(refused, message)
-            raise
+        return self._ask(protocol.REQUEST, actor, message, fields, timeout)
 
     def send(
         self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
@@ -166,14 +161,16 @@ class Calls(CallsBase):
         a batch, an id, or several of them. A job that has not begun `start_within` after that start
         ends as "not_started". At most `running_max` jobs of the batch run at a time (0: no limit).
         """
-        submission = Submission(order, self._schemas, self._caller)
-        usual = self._runner
-        # The parts that are under way stay on one connection.
-        with self._exchanges.reserved() as exchange, submission.naming_the_batch():
+        submission, usual = Submission(order, self._schemas, self._caller), self._runner
+
+        def send_parts(exchange: object) -> Any:
             runner = usual._replace(exchanges=exchange)
             runner.run(submission.begin())
             feed(submission, submission.encoder.jobs_in(order.jobs), runner)
-            status = runner.run(submission.finish())
+            return runner.run(submission.finish())
+
+        with submission.naming_the_batch():
+            status = self._exchanges.call(send_parts)  # parts under way stay on one connection
         batch = Batch(usual, status, 0, submission.encoder.conversion.reply)
         batch.was_over = submission.was_over
         return batch

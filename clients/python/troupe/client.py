@@ -74,7 +74,8 @@ class AsyncClient(AsyncCalls):
     """Like `Client`, with any number of open asks on one connection.
 
     Messages to one name leave in the order in which their calls began. One event loop at a time
-    may use the client. In another loop, as after fork(), it opens a new connection.
+    may use the client. In another loop, as after fork(), it opens a new connection. A cancelled
+    ask may have run.
     """
 
     async def work(self, name: str, **handlers: Any) -> None:

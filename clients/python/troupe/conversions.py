@@ -53,6 +53,22 @@ def contains(structs: Structs, wanted: str, targets: Collection[str]) -> bool:
     return False
 
 
+def with_parts(structs: Structs, wanted: str, value: Any, convert: Callable[..., Any]) -> Any:
+    """A copy with `convert(type, part)` for each part. A value of another shape passes."""
+    outer, inner = parts_of(wanted)
+    if outer == "optional":
+        return convert(inner, value)
+    if outer == "list" and isinstance(value, (list, tuple)):
+        return [convert(inner, item) for item in value]
+    if outer == "map" and isinstance(value, dict):
+        return {key: convert(inner, item) for key, item in value.items()}
+    if wanted in structs and isinstance(value, dict):
+        return {key: convert(structs[wanted].get(key, ""), item) for key, item in value.items()}
+    if wanted in structs and isinstance(value, (list, tuple)):  # fields by position
+        return [*map(convert, structs[wanted].values(), value), *value[len(structs[wanted]) :]]
+    return value
+
+
 def converter(structs: Structs, wanted: str, targets: Collection[str], change: Convert) -> Convert:
     """A function that applies `change` to each part of a value whose type is one of `targets`.
 
@@ -67,18 +83,7 @@ def converter(structs: Structs, wanted: str, targets: Collection[str], change: C
             is_affected[one] = contains(structs, one, targets)
         if not is_affected[one]:
             return value
-        outer, inner = parts_of(one)
-        value = unwrapped(value)
-        if outer == "optional":
-            return convert(inner, value)
-        if outer == "list" and isinstance(value, (list, tuple)):
-            value = [convert(inner, item) for item in value]
-        elif outer == "map" and isinstance(value, dict):
-            value = {key: convert(inner, item) for key, item in value.items()}
-        elif one in structs and isinstance(value, dict):
-            value = {key: convert(structs[one].get(key, ""), item) for key, item in value.items()}
-        elif one in structs and isinstance(value, (list, tuple)):  # fields by position
-            value = [*map(convert, structs[one].values(), value), *value[len(structs[one]) :]]
-        return change(value) if outer in targets else value
+        value = with_parts(structs, one, unwrapped(value), convert)
+        return change(value) if parts_of(one)[0] in targets else value
 
     return lambda value: convert(wanted, value)

@@ -1,16 +1,14 @@
 """The connections of a blocking client, which its threads share."""
 
-import contextlib
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any
 
 from troupe import protocol
 from troupe.blocking_exchange import Answer, BlockingExchange
-from troupe.caller import Caller
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
-from troupe.node_link import Request, checked_request
-from troupe.schemas import AS_IS, Schemas, question_for
+from troupe.node_link import Call, Request
+from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.steps import T
 from troupe.streams import StreamReader
@@ -34,26 +32,16 @@ class ExchangePool:
         request = Request(0, b"", deadline, Answer(), keeps_dialing=keeps_dialing)
         self.call(BlockingExchange.request, request)
 
-    def ask(
-        self,
-        kind: int,
-        ask: tuple[str, str, Any],
-        deadline: float,
-        keeps_dialing: bool,
-        schemas: Schemas | None,
-        caller: Caller,
-    ) -> Any:
+    def ask(self, call: Call, schemas: Schemas | None) -> Any:
         """Checks a message, and sends it again as far as that is safe. Returns the reply."""
-        convert = schemas.known_fit(*ask) if schemas else AS_IS
+        convert = schemas.known_fit(*call.ask) if schemas else AS_IS
         if convert is None:
-            description = self._describe(ask, deadline, keeps_dialing, caller)
-            convert = schemas.check(description, *ask) if schemas and description else AS_IS
-        request = checked_request(
-            kind, ask, deadline, keeps_dialing, convert, Answer(), caller.trace, caller.gives_up()
-        )
+            description = self._describe(call)
+            convert = schemas.check(description, *call.ask) if schemas and description else AS_IS
+        request = call.request(convert, Answer(), call.caller.gives_up())
         reply = self.call(BlockingExchange.request, request)
-        is_stream = convert.is_stream and kind == protocol.REQUEST
-        return StreamReader(self._servers, caller, reply).items() if is_stream else reply
+        is_stream = convert.is_stream and call.kind == protocol.REQUEST
+        return StreamReader(self._servers, call.caller, reply).items() if is_stream else reply
 
     def call(self, use: Callable[..., T], *arguments: Any) -> T:
         """Calls `use` with a connection.
@@ -65,17 +53,10 @@ class ExchangePool:
         try:
             return use(exchange, *arguments)
         finally:
-            self._take_back(exchange, life)
-
-    @contextlib.contextmanager
-    def reserved(self) -> Iterator[BlockingExchange]:
-        """For several calls. Threads must take turns with it."""
-        life = self._life
-        exchange = self._take_idle() or BlockingExchange(self._servers)
-        try:
-            yield exchange
-        finally:
-            self._take_back(exchange, life)
+            if life is self._life and len(self._idle) < IDLE_MAX:
+                self._idle.append(exchange)
+            else:
+                exchange.close()
 
     def close(self) -> None:
         """The calls of other threads go on, and close their connections when they end."""
@@ -83,26 +64,18 @@ class ExchangePool:
         while exchange := self._take_idle():
             exchange.close()
 
-    def _describe(
-        self, checked: tuple[str, str, Any], deadline: float, keeps_dialing: bool, caller: Caller
-    ) -> Any:
-        ask, gives_up = question_for(checked), caller.gives_up()
-        while time.monotonic() < deadline and not gives_up():
+    def _describe(self, call: Call) -> Any:
+        gives_up = call.caller.gives_up()
+        while time.monotonic() < call.deadline and not gives_up():
             try:
-                return self.ask(protocol.REQUEST, ask, deadline, keeps_dialing, None, caller)
+                return self.ask(call.question(), None)
             except MayHaveRun:
                 continue  # the node was lost, or the time is over
             except NotConnected:
                 raise
             except (NotRun, Refused):
                 return None  # the answer to the message itself says what is wrong
-        raise NotRun(f"the cluster did not describe '{checked[0]}' in time")
-
-    def _take_back(self, exchange: BlockingExchange, life: object) -> None:
-        if life is self._life and len(self._idle) < IDLE_MAX:
-            self._idle.append(exchange)
-        else:
-            exchange.close()
+        raise NotRun(f"the cluster did not describe '{call.ask[0]}' in time")
 
     def _take_idle(self) -> BlockingExchange | None:
         try:

@@ -10,11 +10,11 @@ from typing import Any, NamedTuple
 from troupe import protocol
 from troupe.async_exchange import AsyncExchange
 from troupe.async_streams import AsyncStreamReader
-from troupe.caller import Caller
+from troupe.caller import never
 from troupe.errors import IntegerTooLarge, MayHaveRun, Mistyped, NotConnected, NotRun, TroupeError
-from troupe.node_link import Request, checked_request
+from troupe.node_link import Call, Request
 from troupe.open_exchanges import OpenExchanges
-from troupe.schemas import AS_IS, Conversion, Schemas, question_for
+from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
 
 
@@ -22,14 +22,12 @@ class Held(NamedTuple):
     """A request that waits for the description of its actor."""
 
     request: Request
-    kind: int
-    ask: tuple[str, str, Any]
-    caller: Caller
+    call: Call
     expiry: asyncio.Handle
 
     def converted(self, convert: Conversion) -> Request:
         """Raises ValueError if the message has become too long."""
-        actor, message, given = self.ask
+        given = self.call.ask[2]
         fields = convert.fields(given)
         request = self.request._replace(
             convert=convert.reply, may_run_twice=convert.may_run_twice(fields)
@@ -37,9 +35,7 @@ class Held(NamedTuple):
         pack = protocol.PACKERS.pack  # arrays cannot be compared with ==
         if fields is given or pack(fields) == pack(given):
             return request
-        terms = (int(request.deadline * 1e6), self.kind, self.caller.trace)
-        records = protocol.request(request.number, actor, message, fields, *terms)
-        return request._replace(records=records)
+        return request._replace(records=self.call.records(request.number, fields))
 
 
 class LoopExchanges:
@@ -71,36 +67,25 @@ class LoopExchanges:
             self._bulk = self._open.add(self._servers.copy())
         return self._bulk
 
-    def ask(
-        self,
-        kind: int,
-        ask: tuple[str, str, Any],
-        deadline: float,
-        keeps_dialing: bool,
-        schemas: Schemas | None,
-        caller: Caller,
-    ) -> asyncio.Future[Any]:
+    def ask(self, call: Call, schemas: Schemas | None) -> asyncio.Future[Any]:
         """Like `ExchangePool.ask`. Messages to one name leave in the order of their calls."""
         exchange = self.main()
-        actor, message, fields = ask
+        actor, message, fields = call.ask
         convert: Conversion | None = AS_IS
         if schemas:
             must_queue = self._held and actor.partition("/")[0] in self._held
             convert = None if must_queue else schemas.known_fit(actor, message, fields)
-        known = convert or AS_IS
-        if known.is_stream:
-            known = self._with_stream(known, kind)
-        answer, trace = exchange.loop.create_future(), caller.trace
+        answer = exchange.loop.create_future()
         try:
-            request = checked_request(kind, ask, deadline, keeps_dialing, known, answer, trace)
+            request = call.request(self._with_stream(convert or AS_IS, call), answer, never)
         except OverflowError as error:
             if convert is None:  # it is packed before its check
                 raise IntegerTooLarge(f"{message} does not fit: {error}") from error
             raise
         if convert is None and schemas:
-            left = deadline - time.monotonic()
+            left = call.deadline - time.monotonic()
             expiry = exchange.loop.call_later(left, expire, exchange, request)
-            self._hold(Held(request, kind, ask, caller, expiry), schemas)
+            self._hold(Held(request, call, expiry), schemas)
         else:
             exchange.submit(request)
         return answer
@@ -118,14 +103,14 @@ class LoopExchanges:
     def is_closed(self) -> bool:
         return self._main is None
 
-    def _with_stream(self, convert: Conversion, kind: int) -> Conversion:
-        if kind != protocol.REQUEST:
+    def _with_stream(self, convert: Conversion, call: Call) -> Conversion:
+        if not convert.is_stream or call.kind != protocol.REQUEST:
             return convert
         reader_of = partial(AsyncStreamReader, self._open, self.main())
         return convert._replace(reply=lambda handle: reader_of(handle).items())
 
     def _hold(self, one: Held, schemas: Schemas) -> None:
-        group = one.ask[0].partition("/")[0]
+        group = one.call.ask[0].partition("/")[0]
         held = self._held.setdefault(group, deque())
         held.append(one)
         if len(held) == 1:  # after the append, because an eager task begins inside create_task
@@ -136,16 +121,12 @@ class LoopExchanges:
     async def _check_held(self, group: str, schemas: Schemas) -> None:
         held = self._held[group]
         while held:
-            request, kind, ask, caller, expiry = held[0]
+            request, call, expiry = held[0]
             try:
                 if not request.answer.done():
-                    if (convert := schemas.known_fit(*ask)) is None:
-                        terms = (request.deadline, request.keeps_dialing, None, caller)
-                        description = await self.ask(protocol.REQUEST, question_for(ask), *terms)
-                        convert = schemas.check(description, *ask)
-                    if convert.is_stream:
-                        convert = self._with_stream(convert, kind)
-                    request = held[0].converted(convert)
+                    if (convert := schemas.known_fit(*call.ask)) is None:
+                        convert = schemas.check(await self.ask(call.question(), None), *call.ask)
+                    request = held[0].converted(self._with_stream(convert, call))
             except (Mistyped, NotConnected, TypeError, ValueError) as error:
                 request.fail(error)
             except MayHaveRun:

@@ -3,9 +3,10 @@
 import re
 from collections.abc import Collection, Set
 from datetime import date, datetime
+from functools import partial
 from typing import Any
 
-from troupe.conversions import Structs, parts_of
+from troupe.conversions import Structs, with_parts
 from troupe.wire_forms import unwrapped, wire_form
 
 DAY = re.compile(r"\d{4}-\d\d-\d\d")
@@ -31,21 +32,12 @@ def by_name(value: Any, fields: Collection[str]) -> dict[str, Any] | None:
 def in_wanted_form(structs: Structs, wanted: str, given: Any) -> Any:
     """Copies what it changes, and passes a value of an unexpected shape."""
     value = unwrapped(given)
-    outer, inner = parts_of(wanted)
     if wanted == "time" and is_day(value):
         return f"{value}T00:00:00Z"
-    if (types := structs.get(wanted)) is not None:
-        value = by_name(value, types) or value
-        if isinstance(value, dict):
-            return {key: in_wanted_form(structs, types.get(key, ""), value[key]) for key in value}
-        if isinstance(value, (list, tuple)):
-            places = dict(enumerate(types.values()))
-            return [in_wanted_form(structs, places.get(i, ""), one) for i, one in enumerate(value)]
-    if outer == "optional":
-        return in_wanted_form(structs, inner, value)
-    if outer == "map" and isinstance(value, dict):
-        return {key: in_wanted_form(structs, inner, item) for key, item in value.items()}
-    if outer == "list" and isinstance(value, (list, tuple, Set)):
-        items = wire_form(value) if isinstance(value, Set) else value
-        return [in_wanted_form(structs, inner, item) for item in items]
-    return given
+    if wanted in structs:
+        value = by_name(value, structs[wanted]) or value
+    elif wanted.startswith("list<") and isinstance(value, Set):
+        value = wire_form(value)
+    elif "<" not in wanted:
+        return given
+    return with_parts(structs, wanted, value, partial(in_wanted_form, structs))

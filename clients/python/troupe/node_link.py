@@ -9,11 +9,11 @@ from typing import Any, NamedTuple
 
 from troupe import protocol, repeats
 from troupe.arguments import deadline_after
-from troupe.caller import never
+from troupe.caller import Caller, never
 from troupe.connection import Connection
 from troupe.conversions import Convert, unchanged
-from troupe.errors import MayHaveRun, NotRun, TroupeError
-from troupe.schemas import Conversion
+from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
+from troupe.schemas import Conversion, question_for
 
 numbers = itertools.count(1)  # of requests
 
@@ -35,6 +35,7 @@ class Request(NamedTuple):
     repeats_until: float = 0  # by default, the exchange sends it only once
     may_run_twice: bool = False
     keeps_dialing: bool = False  # until its deadline, instead of for one round
+    message: str = ""  # its name, which nodes and workers may not know
     may_have_run: bool = False  # in an earlier try
     turned_away_on: int = 0  # the number of the last link whose node was leaving
 
@@ -57,6 +58,8 @@ class Request(NamedTuple):
     def fail(self, error: Exception) -> None:
         if self.may_have_run and isinstance(error, NotRun):
             error = repeats.after_possible_run(error)
+        if isinstance(error, Refused) and error.args == (protocol.NO_FUNCTION,):
+            error.args = (f"{error}: {self.message}",)
         if not self.answer.done():
             self.answer.set_exception(error)
 
@@ -84,24 +87,30 @@ def request_of(
     return Request(number, records, deadline, answer, gives_up, pin)
 
 
-def checked_request(
-    kind: int,
-    ask: tuple[str, str, Any],
-    deadline: float,
-    keeps_dialing: bool,
-    convert: Conversion,
-    answer: Any,
-    trace: bytes,
-    gives_up: Callable[[], bool] = never,
-) -> Request:
-    """One that is sent again as far as its `convert` says that this is safe."""
-    actor, message, fields = ask
-    number, fields = next(numbers), convert.fields(fields)
-    records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind, trace)
-    end, safe = time.monotonic() + repeats.REPEAT_S_MAX, convert.may_run_twice(fields)
-    return Request(
-        number, records, deadline, answer, gives_up, None, convert.reply, end, safe, keeps_dialing
-    )
+class Call(NamedTuple):
+    """An ask or a send of the program, before its check."""
+
+    kind: int
+    ask: tuple[str, str, Any]
+    deadline: float
+    keeps_dialing: bool
+    caller: Caller
+
+    def question(self) -> Call:
+        """For the description that its check needs."""
+        return self._replace(kind=protocol.REQUEST, ask=question_for(self.ask))
+
+    def records(self, number: int, fields: Any) -> bytes:
+        terms = (int(self.deadline * 1e6), self.kind, self.caller.trace)
+        return protocol.request(number, *self.ask[:2], fields, *terms)
+
+    def request(self, convert: Conversion, answer: Any, gives_up: Callable[[], bool]) -> Request:
+        """One that is sent again as far as its `convert` says that this is safe."""
+        number, fields = next(numbers), convert.fields(self.ask[2])
+        end, safe = time.monotonic() + repeats.REPEAT_S_MAX, convert.may_run_twice(fields)
+        terms = (convert.reply, end, safe, self.keeps_dialing, self.ask[1])
+        records = self.records(number, fields)
+        return Request(number, records, self.deadline, answer, gives_up, None, *terms)
 
 
 class NodeLink:

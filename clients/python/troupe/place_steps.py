@@ -5,13 +5,14 @@ import time
 from collections.abc import Callable
 
 from troupe import protocol
-from troupe.errors import TroupeError
-from troupe.steps import Ask, Pause, Steps, Within
+from troupe.errors import NotRun, Refused, TroupeError
+from troupe.steps import Ask, Pause, Steps, Within, log
 from troupe.work_plan import ANSWER_S, Fields, Requests, WorkPlan, is_large
 
 WORK_S = 60  # how long a worker waits for a message before it asks again
 HANDOVER_S = 1  # after a request for work, in which a message may be on its way
 REPORT_S = 30  # for the answer to a result, and for all tries of a worker that finishes
+RETRY_S, RETRY_MAX_S = 0.1, 1
 
 
 def work(fields: Fields) -> Ask:
@@ -37,7 +38,7 @@ class PlaceSteps:
                 return job
             except TroupeError as error:
                 if not self._should_end() and time.monotonic() < self._asked_at + WORK_S / 2:
-                    yield Pause(self._plan.trouble.note(error))
+                    yield self._pause_after(error)
         yield from self.report(result)
         return {}
 
@@ -50,14 +51,26 @@ class PlaceSteps:
             request = self._plan.report(self._place, {**result, **self._requests.unanswered()})
             try:
                 yield Within(work(request), REPORT_S if result else ANSWER_S)
-                self._plan.trouble.end()
+                self._plan.outage.end()
                 return
             except TroupeError as error:
                 if time.monotonic() >= end:
                     if result:
-                        self._plan.trouble.lose_result(result, error)
+                        log.warning(
+                            "the worker of '%s' ends without telling its last result, for %s: %s",
+                            *(self._plan.name, getattr(result, "title", "a message"), error),
+                        )
                     return
-                yield Pause(self._plan.trouble.note(error))
+                yield self._pause_after(error)
+
+    def _pause_after(self, error: TroupeError) -> Pause:
+        """Raises the error if no other try can help."""
+        if isinstance(error, Refused):
+            raise error
+        if isinstance(error, NotRun) and error.outcome == "refused":
+            error.args = (f"cannot work for '{self._plan.name}': {error}",)
+            raise error
+        return Pause(min(RETRY_S + self._plan.outage.note(error) / 10, RETRY_MAX_S))
 
     def _gives_up(self) -> bool:
         return self._should_end() and time.monotonic() > self._asked_at + HANDOVER_S

@@ -29,6 +29,8 @@ CONTROL = "system/control"
 TRACED_REQUESTS = ("SubmitBatch", "PlanBatch", "Publish", "SetSchedule", "RunSchedule")
 TRACEPARENT = re.compile(r"00-([0-9a-f]{16})([0-9a-f]{16})-([0-9a-f]{16})-([0-9a-f]{2})")
 DEPTH_OF_UNSAMPLED = 2**32
+# Nodes know this text: they let the job wait for another worker.
+NO_FUNCTION = "the worker has no function for this message"
 
 HELLO_LABELS = {"troupe/release": "0.7.0"}
 

@@ -1,7 +1,5 @@
 """Listening to a topic."""
 
-import logging
-import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -9,16 +7,12 @@ from typing import Any
 from troupe import protocol
 from troupe.caller import Caller, never
 from troupe.errors import TroupeError
+from troupe.outages import Outage
 from troupe.pages import Page
-from troupe.steps import Ask, Pause, Repetition, Steps, Within, repetition_after
+from troupe.steps import RETRY_S, Ask, Pause, Repetition, Steps, Within, log, repetition_after
 
 WAIT_MS = 10_000  # for the next message, before the node is asked again
 LISTEN_S = WAIT_MS / 1000 + 2
-RETRY_S = 0.2
-QUIET_S = 3  # of an outage, before the log tells of it
-REMINDER_S = 60
-
-log = logging.getLogger("troupe")
 
 
 @dataclass(frozen=True)
@@ -60,8 +54,7 @@ class Listener:
         self._topic = topic
         self._caller = caller
         self._is_closed = is_closed
-        self._log_at: float | None = None  # during an outage
-        self._is_logged = False
+        self._outage = Outage(f"the subscription to '{topic}'", "is cut off; trying on")
 
     def read(self, after: str) -> Steps[Page]:
         listen = {"topic": self._topic, "after": after, "wait_ms": WAIT_MS}
@@ -72,23 +65,9 @@ class Listener:
             except TroupeError as error:
                 if is_lasting(error):
                     raise
-                self._note_outage(error)
+                self._outage.note(error)
                 yield Pause(RETRY_S)
             else:
-                self._end_outage()
+                self._outage.end()
                 return Page(list(items_of(reply)), reply["next"])
         raise StopAsyncIteration  # only an asyncio client ends its loops, until its next call
-
-    def _note_outage(self, error: TroupeError) -> None:
-        """Logs why nothing comes: once that has lasted, and then once a minute."""
-        now = time.monotonic()
-        if self._log_at is None:
-            self._log_at = now + QUIET_S
-        if now >= self._log_at:
-            self._log_at, self._is_logged = now + REMINDER_S, True
-            log.warning("the subscription to '%s' is cut off; trying on: %s", self._topic, error)
-
-    def _end_outage(self) -> None:
-        if self._is_logged:
-            log.warning("the subscription to '%s' is connected again", self._topic)
-        self._log_at, self._is_logged = None, False

@@ -5,7 +5,6 @@ Nothing here waits or uses the network.
 
 import contextlib
 import inspect
-import logging
 import math
 import os
 import secrets
@@ -19,12 +18,13 @@ from typing import Any
 
 from troupe import checkpoints, protocol, termination
 from troupe.caller import JobStopped
-from troupe.errors import NotRun, Refused, TroupeError
+from troupe.errors import Refused, TroupeError
 from troupe.failure_texts import describe, text_of
 from troupe.interruptions import is_interruption
 from troupe.jobs import JobContext, RetryAfter, no_client, seconds_of
-from troupe.missing_functions import NO_FUNCTION
+from troupe.outages import Outage
 from troupe.scout import Question
+from troupe.steps import log
 from troupe.terms import flag, strict_duration, whole_number
 
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
@@ -36,10 +36,6 @@ STOP_GRACE_S = 2  # in which a handler has to return once it is asked to stop
 LEFT_MAX = 4  # handlers that have not, and still run
 STUCK_S = 600  # for which a worker without a place waits for one of them, unless it has stuck_max
 STALL_S = 10  # without a sign of life, from which on the log names the cause
-RETRY_S, RETRY_MAX_S = 0.1, 1
-QUIET_S = 3  # of trouble that is not logged, as while a name moves
-REMINDER_S = 60  # between two log lines about the same trouble
-REASONS_MAX = 4  # different ones in that time
 CONCURRENCY_MAX = 1024
 REASON_LETTERS_MAX = 16 * 1024
 UNANSWERED_MAX = 8  # requests for work that a place names
@@ -53,7 +49,6 @@ if sys.version_info >= (3, 14):  # an annotation may name what only type checker
     UNEVALUATED["annotation_format"] = annotationlib.Format.STRING
 
 Fields = dict[str, Any]
-log = logging.getLogger("troupe")
 _LIFE = secrets.token_hex(4)  # containers may have the same name and the same process id
 left_runs: set[int] = set()  # of this process: their handlers have lost their places, and go on
 if hasattr(os, "register_at_fork"):
@@ -133,7 +128,7 @@ class Run:
 
     def call(self) -> Any:
         if self._handler is None:
-            raise Refused("not_found", NO_FUNCTION)
+            raise Refused("not_found", protocol.NO_FUNCTION)
         try:
             fields = protocol.read(self._job["body"])
         except ValueError as error:  # another attempt cannot help
@@ -318,7 +313,7 @@ class WorkPlan:
         self._types = list(self.handlers)
         self._fields["process"] = f"{socket.gethostname()[:64]}:{os.getpid()}#{_LIFE}"
         self._is_finished = is_finished
-        self.trouble = Trouble(name)
+        self.outage = Outage(f"the worker of '{name}'", "gets no work, and keeps trying")
 
     def is_finishing(self) -> bool:
         return termination.is_requested or self._is_finished()
@@ -393,39 +388,3 @@ class Requests:
 
 def is_large(result: Fields) -> bool:
     return len(result.get("reply", b"")) > RIDING_BYTES_MAX
-
-
-class Trouble:
-    """Logs why a worker gets no work: once it has lasted, and then once a minute."""
-
-    def __init__(self, name: str) -> None:
-        self._name = name
-        self._since: float | None = None
-        self._logged: dict[str, float] = {}  # when, by text
-
-    def note(self, error: TroupeError) -> float:
-        """Returns the pause before the next try. Raises the error if no other try can help."""
-        if isinstance(error, Refused):
-            raise error
-        if isinstance(error, NotRun) and error.outcome == "refused":
-            error.args = (f"cannot work for '{self._name}': {error}",)
-            raise error
-        now = time.monotonic()
-        since = self._since = self._since or now
-        self._logged = {text: at for text, at in [*self._logged.items()] if now < at + REMINDER_S}
-        is_new = str(error) not in self._logged and len(self._logged) < REASONS_MAX
-        if is_new and now >= since + QUIET_S:
-            self._logged[str(error)] = now
-            log.warning("the worker of '%s' gets no work, and keeps trying: %s", self._name, error)
-        return min(RETRY_S + (now - since) / 10, RETRY_MAX_S)
-
-    def end(self) -> None:
-        if self._logged:
-            log.warning("the worker of '%s' is connected again", self._name)
-        self._since, self._logged = None, {}
-
-    def lose_result(self, result: Fields, error: TroupeError) -> None:
-        log.warning(
-            "the worker of '%s' ends without telling its last result, for %s: %s",
-            *(self._name, result.title if isinstance(result, Result) else "a message", error),
-        )

@@ -14,18 +14,8 @@ from troupe.errors import TroupeError
 from troupe.interruptions import interruptible
 from troupe.place_steps import PlaceSteps, work
 from troupe.servers import Servers
-from troupe.steps import Runner
-from troupe.work_plan import (
-    ANSWER_S,
-    LEFT_MAX,
-    PROMPT_S,
-    SIGN_S,
-    Fields,
-    Run,
-    WorkPlan,
-    left_runs,
-    log,
-)
+from troupe.steps import Runner, log
+from troupe.work_plan import ANSWER_S, LEFT_MAX, PROMPT_S, SIGN_S, Fields, Run, WorkPlan, left_runs
 
 PLACE = 1  # each has a connection of its own
 INTERRUPT_S = 10  # between two interruptions of a handler that keeps `work` from raising
