@@ -155,23 +155,19 @@ ChildProcess::Obedience::~Obedience() {
 
 base::Result<std::unique_ptr<ChildProcess>> ChildProcess::start(Options options,
                                                                 const base::Clock& clock) {
-  std::unique_ptr<ChildProcess> child{new ChildProcess{options, clock}};
-  if (auto begun = child->begin(std::move(options.launch), options.input); !begun.ok()) {
+  std::unique_ptr<ChildProcess> child{new ChildProcess{std::move(options), clock}};
+  if (auto begun = child->begin(); !begun.ok()) {
     return begun.error();
   }
   return child;
 }
 
-ChildProcess::ChildProcess(Options& options, const base::Clock& clock)
-    : clock_(clock),
-      grace_(std::clamp<base::Duration>(options.grace, {}, std::chrono::hours{24})),
-      rest_(options.rest),
-      rest_until_(options.rest_until),
-      memory_bytes_max_(options.memory_bytes_max),
-      on_output_(std::move(options.on_output)),
-      output_end_(options.output_bytes_max) {}
+ChildProcess::ChildProcess(Options options, const base::Clock& clock)
+    : clock_(clock), options_(std::move(options)) {}
 
-base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
+base::Result<void> ChildProcess::begin() {
+  Launch what = std::move(options_.launch);
+  const std::string_view input = std::exchange(options_.input, {});
   const base::Result<GroupSlot*> group_slot = GroupKeeper::of_this_process().take_slot();
   if (!group_slot.ok()) {
     return group_slot.error();
@@ -273,12 +269,12 @@ void ChildProcess::on_leader_ended() {
   last_change_at_ = clock_.now();
   const bool is_own_kill = stage_ == Stage::killed;
   // After a stop the others keep their grace, though a shell above them ends at once.
-  if (stage_ == Stage::running && rest_ == Rest::is_killed) {
+  if (stage_ == Stage::running && options_.rest == Rest::is_killed) {
     kill_group();
   }
   const int status = reap_leader();
   end_.is_oom_kill = !is_own_kill && oom_.explains(status, last_change_at_);
-  if (stage_ == Stage::running && rest_ == Rest::gets_grace) {
+  if (stage_ == Stage::running && options_.rest == Rest::gets_grace) {
     begin_grace();
   }
 }
@@ -287,7 +283,7 @@ void ChildProcess::on_leader_ended() {
 void ChildProcess::begin_grace() {
   const bool is_alone = reap_groups().empty();
   end_.grace = is_alone ? std::max(grace_, output_grace_min) : grace_;
-  base::Duration left = rest_until_ - last_change_at_;
+  base::Duration left = options_.rest_until - last_change_at_;
   auto* const host = actors::ProcessHost::of(shown_job_);
   if (host != nullptr && (!is_alone || streams_[0] || streams_[1])) {
     if (const std::optional<base::Duration> of_job = host->time_left(*shown_job_)) {
@@ -324,7 +320,7 @@ void ChildProcess::keep_limits(base::TimePoint now, base::TimePoint memory_due) 
     }
     kill_group();
   } else if (now >= memory_due && has_too_much_memory()) {
-    end_.passed_memory_bytes = memory_bytes_max_;
+    end_.passed_memory_bytes = options_.memory_bytes_max;
     if (is_reaped_) {  // the leader's success is not that of the work
       end_.signal = SIGKILL;
       end_.exit_code = 128 + SIGKILL;
@@ -372,15 +368,16 @@ bool ChildProcess::has_too_much_memory() {
     return false;
   }
   const base::TimePoint began = clock_.now();
-  const std::uint64_t used = memory_of_processes(processes(), memory_bytes_max_);
+  const std::uint64_t used = memory_of_processes(processes(), options_.memory_bytes_max);
   plan_memory_poll(used, clock_.now() - began);
-  return used > memory_bytes_max_;
+  return used > options_.memory_bytes_max;
 }
 
 /// For the time at which the child could reach its bound.
 void ChildProcess::plan_memory_poll(std::uint64_t used, base::Duration cost) {
-  if (memory_bytes_max_ != 0) {
-    const std::uint64_t room = memory_bytes_max_ - std::min(used, memory_bytes_max_);
+  if (options_.memory_bytes_max != 0) {
+    const std::uint64_t room =
+        options_.memory_bytes_max - std::min(used, options_.memory_bytes_max);
     const base::Duration time{static_cast<std::int64_t>(room / growth_bytes_a_nanosecond)};
     memory_poll_at_ =
         clock_.now() + std::max(std::clamp(time, memory_interval_min, memory_interval_max),
@@ -450,8 +447,8 @@ void ChildProcess::read_output(Stream stream) {
   if (auto* const host = actors::ProcessHost::of(shown_job_)) {
     host->on_output(*shown_job_, part);
   }
-  if (on_output_) {
-    on_output_(stream, part);
+  if (options_.on_output) {
+    options_.on_output(stream, part);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -160,8 +161,8 @@ class ChildProcess {
  private:
   enum class Stage : std::uint8_t { running, terminated, killed };
 
-  ChildProcess(Options& options, const base::Clock& clock);
-  [[nodiscard]] base::Result<void> begin(Launch what, std::string_view input);
+  ChildProcess(Options options, const base::Clock& clock);
+  [[nodiscard]] base::Result<void> begin();
   void keep_limits(base::TimePoint now, base::TimePoint memory_due);
   void poll_processor(base::TimePoint now);
   void plan_memory_poll(std::uint64_t used, base::Duration cost);
@@ -181,12 +182,10 @@ class ChildProcess {
   void finish();
 
   const base::Clock& clock_;
-  const base::Duration grace_;
-  const Rest rest_;
-  const base::TimePoint rest_until_;
-  const std::uint64_t memory_bytes_max_;
-  const std::function<void(Stream, std::string_view)> on_output_;
-  OutputEnd output_end_;
+  Options options_;
+  const base::Duration grace_ =
+      std::clamp<base::Duration>(options_.grace, {}, std::chrono::hours{24});
+  OutputEnd output_end_{options_.output_bytes_max};
   OutputEnd errors_end_{4'096};
   actors::detail::JobState* job_ = nullptr;  ///< see Obedience
   const actors::detail::JobState* shown_job_ = nullptr;

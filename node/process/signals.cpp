@@ -10,7 +10,6 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
-#include <cstdint>
 
 #include "base/check.hpp"
 #include "base/clock.hpp"
@@ -25,12 +24,6 @@ namespace {
 std::array<std::atomic<int>, SignalWait::waits_max> events_of_handler{};  // and 1; 0: nobody
 constinit StopSignals stop_signals;
 static_assert(std::atomic<int>::is_always_lock_free);
-
-void ring(int event) {
-  const std::uint64_t one = 1;
-  // Cannot fail: the counter does not overflow by so few signals.
-  [[maybe_unused]] const ssize_t written = ::write(event, &one, sizeof one);
-}
 
 /// A signal's handler before the first wait. Written only while ours is not installed.
 struct FormerHandler {
@@ -84,7 +77,7 @@ void on_signal(int number, siginfo_t* info, void* /*context*/) {
   }
   for (const std::atomic<int>& event : events_of_handler) {
     if (const int waiting = event.load(); waiting != 0) {
-      ring(waiting - 1);
+      (void)::eventfd_write(waiting - 1, 1);
     }
   }
   errno = error_before;
@@ -155,7 +148,7 @@ int SignalWait::wait() {
 }
 
 void SignalWait::wake() {
-  ring(event_);
+  (void)::eventfd_write(event_, 1);
 }
 
 }  // namespace troupe::node
