@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <ranges>
 #include <tuple>
 
 namespace troupe::node {
@@ -113,10 +114,7 @@ control::HistoryReply merge_history(const std::vector<control::HistoryReply>& pa
       sum.actors += point.actors;
     }
   }
-  control::HistoryReply all;
-  for (const auto& [time, point] : points) {
-    all.points.push_back(point);
-  }
+  control::HistoryReply all{std::ranges::to<std::vector>(std::views::values(points))};
   if (std::ranges::any_of(parts, [&](const control::HistoryReply& part) {
         return !part.points.empty() && part.points.back().unix_ms < all.points.back().unix_ms;
       })) {

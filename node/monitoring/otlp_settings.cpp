@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -87,10 +88,8 @@ class OtelVariables {
 
   [[nodiscard]] static std::vector<std::string> list(std::string_view text) {
     std::vector<std::string> parts;
-    while (!text.empty()) {
-      const std::string_view part = text.substr(0, text.find(','));
-      text.remove_prefix(std::min(part.size() + 1, text.size()));
-      parts.push_back(trimmed(part));
+    for (const auto part : std::views::split(text, ',')) {
+      parts.push_back(trimmed(std::string_view{part}));
     }
     std::erase(parts, "");
     return parts;
