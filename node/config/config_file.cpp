@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <functional>
 #include <sstream>
 
 #include "base/text/suggest.hpp"
@@ -69,7 +70,8 @@ class FileReader {
       return unknown(key, line, false);
     }
     Given given{{}, Source::file, place(line, key)};
-    if (!read_values(*setting, node, given.values)) {
+    const auto fits = [&](const toml::node& one) { return has_type_of(*setting, one); };
+    if ((node.is_array() && !setting->takes_many()) || !read_texts(node, fits, given.values)) {
       return Mistake{fmt::format("{}: {} is not allowed here", given.place, type_of(node)),
                      fmt::format("{} must be {}", setting->key, setting->allowed),
                      example(*setting, Source::file)};
@@ -125,9 +127,10 @@ class FileReader {
   std::string read_pool_key(const std::string& pool, const std::string& key, const toml::node& node,
                             const std::string& at) {
     std::vector<std::string> texts;
-    if (key == "blame" && node.is_boolean()) {
-      texts.emplace_back(node.value_or(true) ? "true" : "false");
-    } else if (!read_texts(node, texts)) {
+    const auto fits = [&](const toml::node& one) {
+      return one.is_number() || one.is_string() || (key == "blame" && node.is_boolean());
+    };
+    if (!read_texts(node, fits, texts)) {
       return "its value is a string, a number, or an array of these";
     }
     const bool is_command = key == "command";
@@ -148,47 +151,33 @@ class FileReader {
     return {};
   }
 
-  static bool read_texts(const toml::node& node, std::vector<std::string>& texts) {
+  /// Of a value, or of each one in an array. False if one of them does not fit.
+  static bool read_texts(const toml::node& node, const std::function<bool(const toml::node&)>& fits,
+                         std::vector<std::string>& texts) {
     if (const toml::array* array = node.as_array()) {
       return std::all_of(array->begin(), array->end(), [&](const toml::node& one) {
-        return !one.is_array() && read_texts(one, texts);
+        return !one.is_array() && read_texts(one, fits, texts);
       });
     }
     if (node.is_integer()) {
       texts.push_back(std::to_string(node.value_or(std::int64_t{0})));
     } else if (node.is_floating_point()) {
       texts.push_back(fmt::format("{}", node.value_or(0.0)));
-    } else if (node.is_string()) {
+    } else if (node.is_boolean()) {
+      texts.emplace_back(node.value_or(true) ? "true" : "false");
+    } else {
       texts.push_back(node.value_or(std::string{}));
     }
-    return node.is_number() || node.is_string();
+    return fits(node);
   }
 
-  static bool read_values(const Setting& setting, const toml::node& node,
-                          std::vector<std::string>& values) {
-    if (const toml::array* array = node.as_array()) {
-      return setting.takes_many() &&
-             std::all_of(array->begin(), array->end(), [&](const toml::node& one) {
-               return !one.is_array() && read_values(setting, one, values);
-             });
+  static bool has_type_of(const Setting& setting, const toml::node& node) {
+    switch (setting.kind) {
+      case ValueKind::number: return node.is_integer();
+      case ValueKind::flag: return node.is_boolean();
+      case ValueKind::ratio: return node.is_number() || node.is_string();
+      default: return node.is_string() || (node.is_integer() && setting.key == "memory");
     }
-    if (node.is_string() && setting.kind != ValueKind::number && setting.kind != ValueKind::flag) {
-      values.push_back(*node.value<std::string>());
-      return true;
-    }
-    if (node.is_integer() && (setting.kind == ValueKind::number || setting.key == "memory")) {
-      values.push_back(std::to_string(*node.value<std::int64_t>()));
-      return true;
-    }
-    if (node.is_number() && setting.kind == ValueKind::ratio) {
-      values.push_back(fmt::format("{}", node.value<double>().value_or(-1)));
-      return true;
-    }
-    if (node.is_boolean() && setting.kind == ValueKind::flag) {
-      values.push_back(*node.value<bool>() ? "true" : "false");
-      return true;
-    }
-    return false;
   }
 
   static std::string_view type_of(const toml::node& node) {
