@@ -74,7 +74,7 @@ def scalar_fits(wanted: str, value: Any, is_far: bool) -> bool:
 
 
 class JobCheck:
-    """Finds what `Kind.mistake` leaves to the node. `kind` is from the reply to `Describe`."""
+    """Finds what `Kind.fit` leaves to the node. `kind` is from the reply to `Describe`."""
 
     def __init__(self, kind: dict[str, Any], message: str) -> None:
         self._message = message

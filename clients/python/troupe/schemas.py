@@ -66,12 +66,7 @@ class Kind:
         }
         self._enums = Enumerators(row.get("structs", []), self._structs)
 
-    def conversion(self, message: str, has_loose_forms: bool = False) -> Conversion:
-        if has_loose_forms:
-            usual = self.conversion(message)
-            return usual._replace(
-                fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given))
-            )
+    def conversion(self, message: str) -> Conversion:
         if message not in self._conversions and message in self._messages:
             row = self._messages[message]
             self._conversions[message] = Conversion(
@@ -82,18 +77,22 @@ class Kind:
             )
         return self._conversions.get(message, AS_IS)
 
-    def mistake(self, actor: str, message: str, fields: object, remarks: Remarks) -> str:
-        """What is wrong with a message; empty if it fits."""
-        if message in self._messages:
-            try:
-                fields = self._enums.numbered(message, fields)
-            except Mistyped as mistyped:
-                return str(mistyped)
-            mistake = self._misfit(message, fields, remarks) if fields or fields == 0 else ""
-            return mistake and message + mistake
-        if self._messages:
-            return f"'{actor}' has no message '{message}'; {hint(message, self._messages)}"
-        return ""
+    def fit(self, actor: str, message: str, fields: object) -> Conversion:
+        """The conversion for these fields. Raises Mistyped."""
+        if message not in self._messages:
+            if self._messages:
+                choices = hint(message, self._messages)
+                raise Mistyped(f"'{actor}' has no message '{message}'; {choices}")
+            return AS_IS
+        fields, remarks = self._enums.numbered(message, fields), Remarks()
+        if (fields or fields == 0) and (misfit := self._misfit(message, fields, remarks)):
+            raise Mistyped(message + misfit)
+        usual = self.conversion(message)
+        if not remarks.has_loose_forms:
+            return usual
+        return usual._replace(
+            fields=lambda given: usual.fields(in_wanted_form(self._structs, message, given))
+        )
 
     def _to_wire(self, message: str) -> Convert:
         convert = with_text_keys(self._structs, message)
@@ -226,10 +225,10 @@ class Schemas:
         kind, parent = self._kinds.get(actor), actor
         while kind is None and (parent := parent.rpartition("/")[0]):
             kind = self._kinds.get(parent + "/*")
-        remarks = Remarks()
-        if kind is None or kind.mistake(actor, message, fields, remarks):
+        try:
+            return kind.fit(actor, message, fields) if kind else None
+        except Mistyped:
             return None
-        return kind.conversion(message, remarks.has_loose_forms)
 
     def check(
         self, description: dict[str, Any], actor: str, message: str, fields: object
@@ -249,7 +248,4 @@ class Schemas:
             self._kinds[actor] = kind
         elif row["messages"]:  # else the node that knows them did not answer
             self._kinds[pattern] = kind
-        remarks = Remarks()
-        if mistake := kind.mistake(actor, message, fields, remarks):
-            raise Mistyped(mistake)
-        return kind.conversion(message, remarks.has_loose_forms)
+        return kind.fit(actor, message, fields)
