@@ -348,7 +348,7 @@ void Node::become_worker_later(Config config) {
   kinds().set_isolation([&order, records_crashes](Kind& kind) {
     if (kind.name == order.pool) {
       if (records_crashes) {
-        WorkerStack::record_in(Descriptor{order.stack_file});
+        WorkerStack::record_in(base::Descriptor{order.stack_file});
       }
       WorkerLoop::serve(kind, order.node);
     }
