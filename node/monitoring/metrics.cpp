@@ -22,10 +22,7 @@ namespace troupe::node {
 
 namespace {
 
-struct Label {
-  std::string name;
-  std::string value;
-};
+using Label = std::pair<std::string, std::string>;  ///< its name and its value
 
 /// Writes families of metrics in the text format 0.0.4 of Prometheus.
 class Families {
@@ -54,9 +51,9 @@ class Families {
   }
   /// Adds each value of a map, with its key as a further label.
   void values_by(const std::string& label, const auto& map, std::vector<Label> labels = {}) {
-    labels.push_back({label, ""});
+    labels.emplace_back(label, "");
     for (const auto& [key, number] : map) {
-      labels.back().value = fmt::to_string(key);
+      labels.back().second = fmt::to_string(key);
       value(number, labels);
     }
   }
@@ -64,11 +61,11 @@ class Families {
     sample("_count", labels, std::to_string(times.count()));
     sample("_sum", labels, text_of(times.sum_seconds));
     const auto& bounds = base::Histogram::bounds_seconds;
-    labels.push_back({"le", ""});
+    labels.emplace_back("le", "");
     std::uint64_t within = 0;
     for (std::size_t i = 0; i < times.counts.size(); ++i) {
       within += times.counts[i];
-      labels.back().value = i < bounds.size() ? text_of(bounds[i]) : "+Inf";
+      labels.back().second = i < bounds.size() ? text_of(bounds[i]) : "+Inf";
       sample("_bucket", labels, std::to_string(within));
     }
   }
@@ -88,8 +85,8 @@ class Families {
   void sample(std::string_view suffix, const std::vector<Label>& labels, std::string_view number) {
     text_.append(family_).append(suffix);
     for (const Label& label : labels) {
-      text_.append(&label == &labels.front() ? "{" : ",").append(label.name).append("=\"");
-      for (const char letter : label.value) {
+      text_.append(&label == &labels.front() ? "{" : ",").append(label.first).append("=\"");
+      for (const char letter : label.second) {
         if (letter == '\\' || letter == '"' || letter == '\n') {
           text_ += '\\';
         }
@@ -370,11 +367,7 @@ void add_process(Families& to, const MetricsSnapshot& from) {
   for (const auto& [name, series] : from.own) {
     to.counter(name, "Counted by the program.");
     for (const auto& [labels, count] : series) {
-      std::vector<Label> all;
-      for (const auto& [key, value] : labels) {
-        all.push_back({key, value});
-      }
-      to.value(count, std::move(all));
+      to.value(count, std::vector<Label>(labels.begin(), labels.end()));
     }
   }
 }
