@@ -3,7 +3,7 @@ troupe_module(node
     asio.hpp demo_actors.hpp hosting.hpp node.hpp node_core.hpp program.hpp
     node_drain.hpp rule_keeper.hpp store_choice.hpp troupe.hpp
     check/check_report.hpp check/state_check.hpp check/state_trial.hpp
-    check/batch_jobs.hpp check/work_trial.hpp monitoring/unreadable_watch.hpp
+    check/batch_jobs.hpp check/work_trial.hpp
     child/child_process.hpp child/command_template.hpp child/command_worker.hpp
     child/environment.hpp child/group_keeper.hpp child/launch.hpp child/output_end.hpp
     child/own_program.hpp child/process_tree.hpp child/process_worker.hpp child/worker_channel.hpp
@@ -23,7 +23,7 @@ troupe_module(node
     migration/load_balancer.hpp migration/pinned_slots.hpp
     migration/rebalancer.hpp migration/offload_plan.hpp
     migration/failing_slots.hpp migration/silent_peers.hpp
-    monitoring/busy_sampler.hpp monitoring/crash_watch.hpp monitoring/job_watch.hpp
+    monitoring/busy_sampler.hpp monitoring/event_watch.hpp monitoring/job_watch.hpp
     monitoring/load_rates.hpp
     migration/drain_phase.hpp migration/open_handlers.hpp migration/successors.hpp migration/last_mail.hpp
     migration/mail_rule.hpp migration/slot_keeper.hpp
@@ -83,7 +83,7 @@ troupe_module(node
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
     monitoring/queues.cpp monitoring/span_exporter.cpp monitoring/topic_clients.cpp
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp
-    monitoring/worker_load.cpp monitoring/crash_watch.cpp monitoring/unreadable_watch.cpp
+    monitoring/worker_load.cpp monitoring/event_watch.cpp
     names/cluster_store.cpp names/death_registry.cpp names/join_report.cpp
     names/loss_watch.cpp
     names/names_access.cpp names/shared_names.cpp names/steadiness.cpp names/store_identity.cpp
@@ -106,7 +106,7 @@ troupe_module(node
     demo_actors.test.cpp embedding.test.cpp node.test.cpp node_core.test.cpp store_choice.test.cpp program.test.cpp
     saturation.test.cpp
     check/check_report.test.cpp check/state_trial.test.cpp
-    check/batch_jobs.test.cpp check/work_trial.test.cpp monitoring/unreadable_watch.test.cpp
+    check/batch_jobs.test.cpp check/work_trial.test.cpp
     child/child_process.test.cpp child/command_template.test.cpp child/worker_channel.test.cpp
     config/config.test.cpp config/pool_settings.test.cpp config/config_flags.test.cpp
     control/conditions.test.cpp control/lost_nodes.test.cpp control/overload.test.cpp control/why.test.cpp
@@ -116,7 +116,7 @@ troupe_module(node
     migration/rebalancer.test.cpp migration/offload_plan.test.cpp
     migration/drain_phase.test.cpp migration/mail_rule.test.cpp
     monitoring/metrics.test.cpp monitoring/otlp_settings.test.cpp monitoring/otlp_verdict.test.cpp
-    monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp monitoring/crash_watch.test.cpp
+    monitoring/pool_health.test.cpp monitoring/worker_load.test.cpp monitoring/event_watch.test.cpp
     names/cluster_store.test.cpp names/join_report.test.cpp names/names_access.test.cpp
     names/loss_watch.test.cpp names/shared_names.test.cpp names/steadiness.test.cpp
     process/heap.test.cpp process/incarnation.test.cpp process/job_access.test.cpp

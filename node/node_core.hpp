@@ -26,10 +26,9 @@
 #include "node/hosting/kinds.hpp"
 #include "node/loop/cluster_loop.hpp"
 #include "node/monitoring/busy_sampler.hpp"
-#include "node/monitoring/crash_watch.hpp"
+#include "node/monitoring/event_watch.hpp"
 #include "node/monitoring/job_watch.hpp"
 #include "node/monitoring/metrics.hpp"
-#include "node/monitoring/unreadable_watch.hpp"
 #include "node/names/death_registry.hpp"
 #include "node/names/join_report.hpp"
 #include "node/names/names_access.hpp"
@@ -285,8 +284,7 @@ class NodeCore final : public RouterListener {
 
   // Cluster thread.
   WorkerGauge workers_;
-  CrashWatch crashes_;
-  UnreadableWatch unreadable_;
+  EventWatch event_watch_;
   registry::LostCommits lost_commits_;
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null before start()

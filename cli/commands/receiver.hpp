@@ -26,7 +26,7 @@ struct Receiver {
 [[nodiscard]] Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& actor,
                                             const std::string& message);
 /// Checks the payload if the receiver is described. `todo` is the advice for one that does not fit.
-[[nodiscard]] Checked<base::json::CompactValue> encode_for(const Receiver& receiver, const Value& payload,
+[[nodiscard]] Checked<base::CompactValue> encode_for(const Receiver& receiver, const Value& payload,
                                                  const char* todo);
 
 /// Fails with usage if the options contradict each other.

@@ -214,10 +214,9 @@ void NodeCore::note_conditions() {
   texts[pinned] = hosting_.rebalancer().pins();
   texts[starts_failing] = hosting_.failing_slots().text();
   texts[names_down] = hosting_.down_names().report();
-  crashes_.poll(system_.core().observer().events(), clock_.now());
-  texts[crashing] = crashes_.text(id().name);
-  unreadable_.poll(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
-  texts[work_unreadable] = unreadable_.text();
+  event_watch_.poll(system_.core().observer().events(), system_.core().peer_types(), clock_.now());
+  texts[crashing] = event_watch_.crashing(id().name);
+  texts[work_unreadable] = event_watch_.unreadable();
   texts[commits_lost] = lost_commits_text(lost_commits_, clock_.wall_now());
   texts[keys_ignored] = ignored_keys_ ? ignored_keys_() : "";
   texts[link_breaking] = router_.link_breaks().text(clock_.now());

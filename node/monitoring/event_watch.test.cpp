@@ -1,4 +1,4 @@
-#include "node/monitoring/crash_watch.hpp"
+#include "node/monitoring/event_watch.hpp"
 
 #include <gtest/gtest.h>
 
@@ -15,13 +15,13 @@ class CrashWatchTest : public ::testing::Test {
     for (int i = 0; i < times; ++i) {
       clock_.advance(pause);
       events_.add(incident);
-      watch_.poll(events_, clock_.now());
+      watch_.poll(events_, peers_, clock_.now());
     }
   }
   std::string text_after(base::Duration time) {
     clock_.advance(time);
-    watch_.poll(events_, clock_.now());
-    return watch_.text("n1");
+    watch_.poll(events_, peers_, clock_.now());
+    return watch_.crashing("n1");
   }
 
   const actors::Incident crash_{.what = "failure", .actor = "a/1", .kind = "a/*", .message = "Get"};
@@ -29,7 +29,8 @@ class CrashWatchTest : public ::testing::Test {
  private:
   base::ManualClock clock_;
   actors::EventRing events_{clock_};
-  CrashWatch watch_;
+  actors::PeerTypes peers_;
+  EventWatch watch_;
 };
 
 TEST_F(CrashWatchTest, NamesTheKindAndTheCureUntilAMinuteAfterTheLastCrash) {
@@ -61,6 +62,43 @@ TEST_F(CrashWatchTest, LeavesOutOnlyTheFailedStartsOfKeys) {
   repeat({.what = "failure", .kind = "pool", .reason = "start"}, 3, std::chrono::seconds{5});
   repeat(crash_, 4, std::chrono::seconds{5});
   EXPECT_TRUE(text_after({}).starts_with("actors of 'a/*' and 1 more keep"));
+}
+
+class UnreadableWork : public ::testing::Test {
+ protected:
+  void fail_to_read() {
+    events_.add({.what = "unreadable", .actor = "lot/1", .message = "Close", .type_id = 7});
+  }
+  const std::string& text() {
+    watch_.poll(events_, peers_, clock_.now());
+    return watch_.unreadable();
+  }
+
+  base::ManualClock clock_;
+  actors::EventRing events_{clock_};
+  actors::PeerTypes peers_;
+  EventWatch watch_;
+};
+
+TEST_F(UnreadableWork, IsReportedUntilItIsNoLongerTried) {
+  events_.add({.what = "reminder", .actor = "lot/1", .message = "Close"});
+  EXPECT_EQ(text(), "");
+  fail_to_read();
+  EXPECT_TRUE(text().starts_with("'lot/1' cannot read stored work of the type Close"));
+  clock_.advance(EventWatch::unreadable_kept / 2);
+  EXPECT_NE(text(), "");
+  clock_.advance(EventWatch::unreadable_kept / 2);
+  EXPECT_EQ(text(), "");
+}
+
+TEST_F(UnreadableWork, IsNormalWhileAnotherNodeHasAnotherVersionOfIt) {
+  peers_.add({"n2", 1}, {std::uint64_t{7} << 32U | 1U});
+  peers_.add({"n3", 1}, {std::uint64_t{8} << 32U | 1U});
+  fail_to_read();
+  EXPECT_EQ(text(), "");
+  peers_.remove({"n2", 1});
+  fail_to_read();
+  EXPECT_NE(text(), "");
 }
 
 }  // namespace

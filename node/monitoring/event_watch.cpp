@@ -1,4 +1,4 @@
-#include "node/monitoring/crash_watch.hpp"
+#include "node/monitoring/event_watch.hpp"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,11 @@
 
 namespace troupe::node {
 
-void CrashWatch::poll(const actors::EventRing& events, base::TimePoint now) {
+void EventWatch::poll(const actors::EventRing& events, const actors::PeerTypes& peers,
+                      base::TimePoint now) {
+  if (unreadable_until_ <= now) {
+    unreadable_.clear();
+  }
   std::erase_if(by_kind_, [now](const auto& each) { return each.second.last + pause_max <= now; });
   for (const actors::EventRing::Group& group : events.since(last_change_)) {
     last_change_ = std::max(last_change_, group.change);
@@ -20,10 +24,21 @@ void CrashWatch::poll(const actors::EventRing& events, base::TimePoint now) {
       // A group that has grown by more counts once. That errs only where crashes are plenty.
       ++series.crashes;
     }
+    // During a rollout it is normal that work waits for the version of another node. No type has
+    // the shape 0, so each version counts that this node lacks.
+    const actors::MessageType type{.name = {}, .id = incident.type_id, .shape = [] { return 0U; }};
+    if (incident.what == "unreadable" && !peers.has_other_version(type)) {
+      unreadable_until_ = now + unreadable_kept;
+      unreadable_ = fmt::format(
+          "'{}' cannot read stored work{}{}, which waits: {}. Deploy a program that passes "
+          "--troupe-check-states, or cancel that work; `troupe work ls --failing` lists it",
+          incident.actor, incident.message.empty() ? "" : " of the type " + incident.message,
+          incident.sender.empty() ? "" : " from '" + incident.sender + "'", incident.text);
+    }
   }
 }
 
-std::string CrashWatch::text(const std::string& node) const {
+std::string EventWatch::crashing(const std::string& node) const {
   std::string_view worst;
   std::uint64_t most = 0;
   std::size_t kinds = 0;
