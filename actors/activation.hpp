@@ -188,7 +188,7 @@ class Activation {
   void pass_on(Envelope message) const;
   /// The actor handles no more messages until the result was called once, from any thread.
   [[nodiscard]] BlockFunction<void()> hold_messages() const;
-  /// Calls the function in the actor's turn, unless the actor has ended or restarts by then.
+  /// Calls the function in the actor's turn, if the actor runs then: also as its next object.
   Timers::Id call_later(base::Duration delay, std::function<void()> function) const;
   /// Adds an event about this actor.
   void note(Incident incident) const;

@@ -109,7 +109,11 @@ class SpanExporter final : public actors::Actor {
   actors::SpanBuffer& buffer() { return system().core().observer().spans(); }
 
   void go_on_after(base::Duration pause) {
-    (void)actors::Activation{*this}.call_later(pause, [this] { go_on_after(step()); });
+    (void)actors::Activation{*this}.call_later(pause, [this, life = std::weak_ptr{life_}] {
+      if (!life.expired()) {  // after a restart, the next object has its own timer
+        go_on_after(step());
+      }
+    });
   }
 
   /// Returns the pause before the next step.
@@ -159,6 +163,7 @@ class SpanExporter final : public actors::Actor {
   base::Random random_;
   std::uint64_t next_ = 0;  ///< the first span that the collector has not answered for good
   std::unique_ptr<HttpPost> post_;
+  std::shared_ptr<bool> life_ = std::make_shared<bool>();
   std::uint64_t post_spans_ = 0;
   base::TimePoint post_deadline_{};
   base::TimePoint asked_pause_end_{};
