@@ -147,3 +147,14 @@ class [[nodiscard]] Result<void, E> {
 };
 
 }  // namespace troupe::base
+
+/// If the Result is an error, returns that from the calling function.
+#define TROUPE_RETURN_IF_ERROR(...) TROUPE_DETAIL_IF_ERROR(return, __VA_ARGS__)
+/// The same in a coroutine.
+#define TROUPE_CO_RETURN_IF_ERROR(result) TROUPE_DETAIL_IF_ERROR(co_return, result)
+#define TROUPE_DETAIL_IF_ERROR(leave, ...)                                \
+  do {                                                                    \
+    if (const auto& troupe_result = (__VA_ARGS__); !troupe_result.ok()) { \
+      leave troupe_result.error();                                        \
+    }                                                                     \
+  } while (false)

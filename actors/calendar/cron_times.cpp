@@ -6,13 +6,9 @@ namespace troupe::actors {
 
 base::Result<CronTimes> CronTimes::of(std::string_view text, const std::string& zone) {
   const base::Result<CronPattern> pattern = CronPattern::parse(text);
-  if (!pattern.ok()) {
-    return pattern.error();
-  }
+  TROUPE_RETURN_IF_ERROR(pattern);
   base::Result<TimeZone> found = TimeZone::find(zone);
-  if (!found.ok()) {
-    return found.error();
-  }
+  TROUPE_RETURN_IF_ERROR(found);
   return CronTimes{pattern.value(), std::move(found).value()};
 }
 

@@ -168,9 +168,7 @@ base::Result<TimeZone> TimeZone::find(const std::string& name) {
                        "in that letter case"};
   }
   auto rules = Rules::find(name);
-  if (!rules.ok()) {
-    return rules.error();
-  }
+  TROUPE_RETURN_IF_ERROR(rules);
   return TimeZone{std::move(rules).value()};
 }
 

@@ -31,9 +31,7 @@ base::Result<void> AnswerArchive::load(std::string_view key, const base::Bytes& 
     return index_.load(key, entry);
   }
   auto runs = read_entry<std::vector<Run>>(entry, "the list of its older answers");
-  if (!runs.ok()) {
-    return runs.error();
-  }
+  TROUPE_RETURN_IF_ERROR(runs);
   runs_ = std::move(runs).value();
   // This key comes before those of the index.
   if (runs_.size() > (has_open_run() ? 1U : 0U)) {
@@ -119,9 +117,7 @@ void AnswerArchive::read_segments(std::vector<AnswerIndex::SegmentId> segment_id
   const auto take = [this, is_there](const auto& /*key*/,
                                      const base::Bytes& entry) -> base::Result<void> {
     auto answers = read_entry<std::vector<StoredAnswer>>(entry, "its older answers");
-    if (!answers.ok()) {
-      return answers.error();
-    }
+    TROUPE_RETURN_IF_ERROR(answers);
     *is_there = true;
     for (StoredAnswer& answer : answers.value()) {
       if (answer.key.text == sought_ && answer.expires_ms() > now_ms()) {

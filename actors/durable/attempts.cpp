@@ -6,9 +6,7 @@ namespace troupe::actors {
 
 base::Result<void> Attempts::load(const base::Bytes& entry) {
   const auto count = read_entry<Count>(entry, "a stored attempt");
-  if (!count.ok()) {
-    return count.error();
-  }
+  TROUPE_RETURN_IF_ERROR(count);
   counts_[count->key.text] = count.value();
   return {};
 }

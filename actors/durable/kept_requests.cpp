@@ -7,9 +7,7 @@ namespace troupe::actors {
 
 base::Result<void> KeptRequests::load(const base::Bytes& entry) {
   const auto delivery = read_entry<Delivery>(entry, "a delivery that awaits an answer");
-  if (!delivery.ok()) {
-    return delivery.error();
-  }
+  TROUPE_RETURN_IF_ERROR(delivery);
   deliveries_[delivery->key.text] = delivery.value();
   deliveries_by_id_.emplace(delivery->id, delivery->key.text);
   return {};

@@ -34,9 +34,7 @@ base::Result<void> OnceAnswers::load(std::string_view key, const base::Bytes& en
     return can_archive() ? archive().load(key, entry) : base::Result<void>{};
   }
   auto answer = StoredAnswer::from(entry);
-  if (!answer.ok()) {
-    return answer.error();
-  }
+  TROUPE_RETURN_IF_ERROR(answer);
   const std::int64_t stored_until_ms = answer->retained_until_ms;
   if (answer->kept_until_ms <= 1 && answer->retained_until_ms == 0) {
     // An earlier release has not noted when it was given. It may be new.

@@ -96,12 +96,8 @@ void OutboxEntries::erase(const OutboxItem& item) {
 
 base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
   auto read = read_entry<OutboxEntry>(bytes, "a stored message", owner_.decode_context());
-  if (!read.ok()) {
-    return read.error();
-  }
-  if (base::Result<void> checked = check_invariants(read.value()); !checked.ok()) {
-    return checked;
-  }
+  TROUPE_RETURN_IF_ERROR(read);
+  TROUPE_RETURN_IF_ERROR(check_invariants(read.value()));
   OutboxItem item{.entry = std::move(read).value()};
   OutboxEntry& entry = item.entry;
   const base::WallTime now = owner_.clock().wall_now();

@@ -22,9 +22,7 @@ bool Senders::has_key(std::string_view key) {
 
 base::Result<void> Senders::load(std::string_view key, const base::Bytes& entry) {
   auto answer = StoredAnswer::from(entry);
-  if (!answer.ok()) {
-    return answer.error();
-  }
+  TROUPE_RETURN_IF_ERROR(answer);
   if (key.starts_with(refusal_prefix)) {
     unconfirmed_.emplace(answer->key, answer.value());
   } else if (!has_sender(answer->key.text)) {

@@ -7,9 +7,7 @@ namespace troupe::actors {
 
 base::Result<void> StoredCommands::load(std::string_view /*key*/, const base::Bytes& entry) {
   auto command = read_entry<Order>(entry, "a stored start or stop");
-  if (!command.ok()) {
-    return command.error();
-  }
+  TROUPE_RETURN_IF_ERROR(command);
   last_number_ = std::max(last_number_, command->number);
   keep(std::move(command).value(), 0);
   return {};

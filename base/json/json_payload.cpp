@@ -497,9 +497,7 @@ std::string described(const Structs& structs, std::string_view name, int depth) 
 base::Result<base::Bytes> encode_payload(const Structs& structs, std::string_view name,
                                          const Value& payload) {
   auto encoded = encode_compact(structs, name, payload);
-  if (!encoded.ok()) {
-    return encoded.error();
-  }
+  TROUPE_RETURN_IF_ERROR(encoded);
   return std::move(*encoded).full();
 }
 

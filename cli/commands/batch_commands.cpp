@@ -48,9 +48,7 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
   const std::uint64_t retried = before.is_cancelled ? without_reply : before.failed;
   const auto after = is_dry_run ? Checked<control::BatchStatus>{before}
                                 : batch.ask(control::RetryBatch{before.to, before.message});
-  if (!after.ok()) {
-    return after.error();
-  }
+  TROUPE_RETURN_IF_ERROR(after);
   context.output.done(
       fmt::format("{} {} of the batch {} that had failed or were cancelled",
                   is_dry_run ? "would retry" : "retried", jobs_text(retried), batch.id()),
@@ -64,9 +62,7 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
 
 Done accept_batch(BatchAsker& batch, const control::BatchStatus& before, Context& context) {
   const auto after = batch.ask(control::AcceptBatch{before.to, before.message});
-  if (!after.ok()) {
-    return after.error();
-  }
+  TROUPE_RETURN_IF_ERROR(after);
   context.output.done(
       after->is_accepted
           ? fmt::format("accepted the batch {} with {} of {} replies; it blocks no batch any more",
@@ -87,9 +83,7 @@ Done cancel_batch(BatchAsker& batch, const control::BatchStatus& before, bool is
   }
   const auto after = is_dry_run ? Checked<control::BatchStatus>{before}
                                 : batch.ask(control::CancelBatch{before.to, before.message});
-  if (!after.ok()) {
-    return after.error();
-  }
+  TROUPE_RETURN_IF_ERROR(after);
   context.output.done(
       fmt::format("{} {} of the batch {}; {} had ended", is_dry_run ? "would cancel" : "cancelled",
                   jobs_text(before.size - before.ended()), batch.id(), before.ended()),
@@ -116,9 +110,7 @@ void note_missing_jobs(const control::BatchStatus& status, Output& output) {
 Done steer_batch(const WorkCommand& command, Context& context) {
   BatchAsker batch{command.batch, context};
   const auto status = ask_batch_status(batch);
-  if (!status.ok()) {
-    return status.error();
-  }
+  TROUPE_RETURN_IF_ERROR(status);
   if (command.what == WorkCommand::What::retry) {
     return retry_batch(batch, *status, command.is_dry_run, context);
   }
@@ -135,13 +127,9 @@ Done steer_batch(const WorkCommand& command, Context& context) {
 Done pause_batch(const std::string& id, bool resumes, Context& context) {
   BatchAsker batch{id, context};
   const auto before = ask_batch_status(batch);
-  if (!before.ok()) {
-    return before.error();
-  }
+  TROUPE_RETURN_IF_ERROR(before);
   const auto after = batch.ask(control::PauseBatch{before->to, before->message, resumes});
-  if (!after.ok()) {
-    return after.error();
-  }
+  TROUPE_RETURN_IF_ERROR(after);
   const std::uint64_t waiting =
       after->size - std::min(after->size, after->ended() + after->running);
   const char* const verb =

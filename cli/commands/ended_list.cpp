@@ -56,9 +56,7 @@ Checked<control::EndedJobs> read_ended_pages(control::ListEndedJobs request, std
     if (has_bar) {
       bar.clear();
     }
-    if (!page.ok()) {
-      return page.error();
-    }
+    TROUPE_RETURN_IF_ERROR(page);
     count += page->jobs.size();
     for (control::JobStatus& job : page->jobs) {
       if (has_lines) {
@@ -126,9 +124,7 @@ Done list_ended_jobs(const WorkCommand& command, const control::WorkFilter& filt
     return wrong_value("--after", "for ended jobs, it is no id",
                        "use the --after that the page before has printed, or a higher --limit");
   }
-  if (!ended.ok()) {
-    return ended.error();
-  }
+  TROUPE_RETURN_IF_ERROR(ended);
   if (output.options().has_tables()) {
     print_ended_tables(command, *ended, context);
   } else if (output.options().format == Format::json || output.options().format == Format::yaml) {

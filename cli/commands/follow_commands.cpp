@@ -146,9 +146,7 @@ Done run_command(const SubCommand& command, Context& context) {
                      "wait longer with --timeout, or leave it out"};
     }
     const auto reply = ask_for_more(request, context, until);
-    if (!reply.ok()) {
-      return reply.error();
-    }
+    TROUPE_RETURN_IF_ERROR(reply);
     if (is_first) {
       output.note("listening to " + command.topic);
     }
@@ -173,19 +171,13 @@ Done run_command(const SubCommand& command, Context& context) {
 
 Done run_command(const PubCommand& command, Context& context) {
   const auto text = read_payload(command.payload, context.input);
-  if (!text.ok()) {
-    return text.error();
-  }
+  TROUPE_RETURN_IF_ERROR(text);
   const auto fields = parse_payload(*text, "the payload", "a message is a JSON object");
-  if (!fields.ok()) {
-    return fields.error();
-  }
+  TROUPE_RETURN_IF_ERROR(fields);
   const auto types = ask_control(context.asking(), control::Types{});
   auto body = types.ok() ? encode_published(*types, command.message, *fields)
                          : Checked<base::Bytes>{types.error()};
-  if (!body.ok()) {
-    return body.error();
-  }
+  TROUPE_RETURN_IF_ERROR(body);
   Structs structs;
   for (const control::KindRow& kind : types->kinds) {
     structs.insert(structs.end(), kind.structs.begin(), kind.structs.end());
@@ -208,9 +200,7 @@ Done run_command(const EventsCommand& command, Context& context) {
   std::vector<std::string> unanswered;
   while (context.output.is_open()) {
     auto reply = ask_for_more(request, context);
-    if (!reply.ok()) {
-      return reply.error();
-    }
+    TROUPE_RETURN_IF_ERROR(reply);
     if (!command.follows) {
       context.output.report(events_report(*reply, context.clock.wall_now()));
       return report_unanswered(reply->unanswered, context.output);

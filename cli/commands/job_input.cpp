@@ -39,9 +39,7 @@ control::KindRow with_only_jobs(const control::KindRow& kind) {
 }
 
 Checked<base::CompactValue> encode_job(const Receiver& pool, const Checked<Value>& payload) {
-  if (!payload.ok()) {
-    return payload.error();
-  }
+  TROUPE_RETURN_IF_ERROR(payload);
   if (!pool.is_described && payload->object() == nullptr) {
     return Problem{ExitCode::payload, "the payload is no JSON object",
                    "a message has fields with names", R"(write it like {"number": 7})"};
@@ -66,9 +64,7 @@ Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Rece
   for (;;) {
     auto line = taker.flush ? lines.next(PayloadReader::Wait::no) : std::nullopt;
     if (!line) {
-      if (auto paused = taker.flush ? taker.flush() : Checked<void>{}; !paused.ok()) {
-        return paused;
-      }
+      TROUPE_RETURN_IF_ERROR(taker.flush ? taker.flush() : Checked<void>{});
       line = lines.next(PayloadReader::Wait::yes);
     }
     if (!line) {
@@ -80,9 +76,7 @@ Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Rece
       problem.what = lines.place() + ": " + problem.what;
       return problem;
     }
-    if (auto taken = taker.add(std::move(*body)); !taken.ok()) {
-      return taken;
-    }
+    TROUPE_RETURN_IF_ERROR(taker.add(std::move(*body)));
   }
   if (input.bad()) {
     return Problem{ExitCode::input_file, fmt::format("cannot read line {}", lines.lines_read() + 1),
@@ -162,9 +156,7 @@ Checked<control::JobOptions> job_options_of(const SubmitCommand& command) {
         read_time_option("--attempt-timeout", command.attempt_timeout, options.timeout),
         read_time_option("--retention", command.retention, options.retention),
         read_time_option("--start-within", command.start_within, options.start_within)}) {
-    if (!read.ok()) {
-      return read.error();
-    }
+    TROUPE_RETURN_IF_ERROR(read);
   }
   // On the wire 0 means no limit, which is the opposite of a time that has run out.
   if (options.start_within == base::Duration{}) {
@@ -179,9 +171,7 @@ Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command) {
   control::SubmitBatch part{.to = command.pool, .message = command.message};
   const auto delay = read_time_option("--delay", command.delay, plan.delay);
   const auto options = delay.ok() ? job_options_of(command) : delay.error();
-  if (!options.ok()) {
-    return options.error();
-  }
+  TROUPE_RETURN_IF_ERROR(options);
   control::set_job_options(part, plan, *options);
   if (!command.start_at.empty() && !plan.start_at) {
     return wrong_value("--start-at", "'" + command.start_at + "' is not a date with a time",
@@ -254,9 +244,7 @@ Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
     }
   }
   const auto text = read_payload(command.payload, context.input);
-  if (!text.ok()) {
-    return text.error();
-  }
+  TROUPE_RETURN_IF_ERROR(text);
   if (command.each_line) {
     std::istringstream given{*text};
     return read_job_lines(given, command, pool, taker, context);
@@ -266,9 +254,7 @@ Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
     return Problem{ExitCode::payload, "the payload has several lines of JSON",
                    "without --each-line, it is one job", "add --each-line for one job a line"};
   }
-  if (!body.ok()) {
-    return body.error();
-  }
+  TROUPE_RETURN_IF_ERROR(body);
   return taker.add(std::move(*body));
 }
 

@@ -67,9 +67,7 @@ std::vector<std::string> ledger_cells(const control::LedgerRow& row) {
 
 Done run_command(const LedgerCommand& /*unused*/, Context& context) {
   auto ledger = read_ledger(context);
-  if (!ledger.ok()) {
-    return ledger.error();
-  }
+  TROUPE_RETURN_IF_ERROR(ledger);
   read_ledger_again(*ledger, context);
   const bool balanced = is_balanced(*ledger);
   Report report;

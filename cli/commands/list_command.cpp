@@ -28,9 +28,7 @@ Checked<Listed> for_each_name(const ListCommand& command, const Asking& asking,
   control::List request{.prefix = command.name, .limit = names_in_page};
   do {
     const auto page = ask_control(asking, request);
-    if (!page.ok()) {
-      return page.error();
-    }
+    TROUPE_RETURN_IF_ERROR(page);
     listed.total = std::max(listed.total, page->total);
     listed.unanswered.insert(page->unanswered.begin(), page->unanswered.end());
     for (const control::NameRow& row : page->names) {
@@ -70,9 +68,7 @@ Done list_tree(const ListCommand& below, control::TreeReply tree, Context& conte
       tree.names.push_back({row.name, {}, row.state, row.node, -1, {}});
     }
   });
-  if (!listed.ok()) {
-    return listed.error();
-  }
+  TROUPE_RETURN_IF_ERROR(listed);
   std::ranges::sort(tree.names, {}, &control::TreeRow::name);
   if (below.limit > 0 && tree.names.size() > below.limit) {
     tree.names.resize(below.limit);
@@ -111,9 +107,7 @@ Done list_names(const ListCommand& command, Context& context) {
       case Format::wide: rows.push_back(row); break;
     }
   });
-  if (!listed.ok()) {
-    return listed.error();
-  }
+  TROUPE_RETURN_IF_ERROR(listed);
   if (listed->count == 0 && listed->unanswered.empty() && !command.name.empty()) {
     return Problem{ExitCode::unknown, "no actor runs whose name begins with '" + command.name + "'",
                    "nothing was started there, and sleeping actors are not listed",

@@ -22,9 +22,7 @@ namespace {
 /// All rules, as the connected node knows them. It waits for no other node.
 Checked<std::vector<control::PoolRule>> ask_pool_rules(const Context& context) {
   const auto load = ask_control(context.asking(), control::WorkLoad{.here = true});
-  if (!load.ok()) {
-    return load.error();
-  }
+  TROUPE_RETURN_IF_ERROR(load);
   std::vector<control::PoolRule> rules;
   for (const control::ReceiverLoad& row : load->receivers) {
     if (row.rule) {
@@ -84,9 +82,7 @@ control::PoolRule rule_for_pool(const std::vector<control::PoolRule>& rules,
 
 Done show_pool_rule(const std::string& pool, const Context& context) {
   const auto rules = ask_pool_rules(context);
-  if (!rules.ok()) {
-    return rules.error();
-  }
+  TROUPE_RETURN_IF_ERROR(rules);
   const control::PoolRule rule = rule_for_pool(*rules, pool);
   context.output.report({.headline = pool_rule_text(rule, context.clock.wall_now()),
                          .names = {pool},
@@ -127,9 +123,7 @@ Problem problem_of_unknown_pool(const PoolCommand& command, const control::PoolR
 
 Done steer_pool(const PoolCommand& command, const control::SteerPool& change, Context& context) {
   const auto result = ask_work(context, change);
-  if (!result.ok()) {
-    return result.error();
-  }
+  TROUPE_RETURN_IF_ERROR(result);
   if (command.what == PoolVerb::resume && result->after.paused_since) {
     return Problem{ExitCode::negative, "the pool '" + command.pool + "' stays paused",
                    "a pattern that has this name is paused",

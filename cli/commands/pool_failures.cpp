@@ -54,9 +54,7 @@ std::string failed_jobs_sentence(const control::SteerFailedJobs& change,
 Done steer_failed_jobs(const WorkCommand& command, const control::WorkFilter& filter,
                        Context& context) {
   auto change = failed_jobs_request(command, filter);
-  if (!change.ok()) {
-    return change.error();
-  }
+  TROUPE_RETURN_IF_ERROR(change);
   Output& output = context.output;
   ProgressBar bar{output.terminal(), context.clock};
   control::FailedJobsSteered done;
@@ -103,9 +101,7 @@ Done list_blocked_batches(const WorkCommand& command, const control::WorkFilter&
     request.limit = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(limit - values.size(), control::work_rows_max));
     const auto page = ask_work(context, request);
-    if (!page.ok()) {
-      return page.error();
-    }
+    TROUPE_RETURN_IF_ERROR(page);
     for (const control::BlockedBatch& batch : page->batches) {
       report.rows.push_back({name_text(batch.id), name_text(batch.to), std::to_string(batch.jobs),
                              name_text(batch.cause), batch.why});

@@ -228,9 +228,7 @@ class OrderedResults {
       if (!command_.is_raw) {
         append_result_line(lines, command_.id, result);
       } else if (!is_accepted) {
-        if (auto printed = print_raw_reply(command_.id, result, output_); !printed.ok()) {
-          return printed;
-        }
+        TROUPE_RETURN_IF_ERROR(print_raw_reply(command_.id, result, output_));
       }
     }
     output_.text(lines);
@@ -266,9 +264,7 @@ class OrderedResults {
 Done run_command(const ResultsCommand& command, Context& context) {
   BatchAsker batch{command.id, context};
   const auto status = batch_to_read(batch, context);
-  if (!status.ok()) {
-    return status.error();
-  }
+  TROUPE_RETURN_IF_ERROR(status);
   control::ReadBatchInOrder request{.to = status->to,
                                     .message = status->message,
                                     .from = command.from,
@@ -289,12 +285,8 @@ Done run_command(const ResultsCommand& command, Context& context) {
       continue;
     }
     notes.clear();
-    if (!page.ok()) {
-      return page.error();
-    }
-    if (const auto printed = results.print(*page); !printed.ok()) {
-      return printed.error();
-    }
+    TROUPE_RETURN_IF_ERROR(page);
+    TROUPE_RETURN_IF_ERROR(results.print(*page));
     left -= std::min<std::uint64_t>(left, page->results.size());
     request.from = page->next;
     if (page->is_over || left == 0 || !context.output.is_open()) {
@@ -364,9 +356,7 @@ Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t 
 Done run_command(const FollowBatchCommand& command, Context& context) {
   BatchAsker batch{command.id, context};
   auto status = batch_to_read(batch, context);
-  if (!status.ok()) {
-    return status.error();
-  }
+  TROUPE_RETURN_IF_ERROR(status);
   const PartingNote parting;
   return follow_batch(batch, std::move(*status), command.from, parting, context);
 }

@@ -38,9 +38,7 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
   const auto checked = check_job_input(command.jobs, "troupe schedule set");
   const auto options = checked.ok() ? job_options_of(command.jobs) : checked.error();
   const auto pool = options.ok() ? find_pool(command.jobs, context) : options.error();
-  if (!pool.ok()) {
-    return pool.error();
-  }
+  TROUPE_RETURN_IF_ERROR(pool);
   std::vector<base::Bytes> messages;
   std::size_t bytes = 0;
   const auto keep = [&](base::CompactValue job) -> Checked<void> {
@@ -54,9 +52,7 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
     messages.push_back(std::move(job).full());
     return {};
   };
-  if (const auto read = read_job_input(command.jobs, *pool, {keep}, context); !read.ok()) {
-    return read.error();
-  }
+  TROUPE_RETURN_IF_ERROR(read_job_input(command.jobs, *pool, {keep}, context));
   if (messages.empty()) {
     return Problem{ExitCode::payload, "the input has no job", "a schedule needs at least one",
                    "check the file or the pipe; the schedule is unchanged"};
@@ -66,9 +62,7 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
   setting.options = {.overlaps = command.overlaps, .is_typed = pool->is_described};
   control::set_job_options(setting.options, *options);
   const auto change = BatchAsker{command.name, context, true, BatchAsker::schedule}.ask(setting);
-  if (!change.ok()) {
-    return change.error();
-  }
+  TROUPE_RETURN_IF_ERROR(change);
   const char* const verb = change->is_new ? "created" : (change->is_changed ? "changed" : "kept");
   print_schedule_change(fmt::format("{} the schedule {}, with {} for {}; {}", verb, command.name,
                                     jobs_text(change->status.size), change->status.to,
@@ -117,9 +111,7 @@ Done list_schedules(const std::string& prefix, Context& context) {
   control::ScheduleList all;
   do {
     auto page = ask_work(context, request);
-    if (!page.ok()) {
-      return page.error();
-    }
+    TROUPE_RETURN_IF_ERROR(page);
     std::ranges::move(page->schedules, std::back_inserter(all.schedules));
     std::ranges::move(page->checks, std::back_inserter(all.checks));
     append_new(all.unknown, page->unknown);
@@ -213,9 +205,7 @@ Done run_schedule(BatchAsker& schedule, const control::ScheduleStatus& before, C
 Done pause_schedule(BatchAsker& schedule, const control::ScheduleStatus& before, bool resumes,
                     Context& context) {
   const auto change = schedule.ask(control::PauseSchedule{before.to, before.message, resumes});
-  if (!change.ok()) {
-    return change.error();
-  }
+  TROUPE_RETURN_IF_ERROR(change);
   const std::string& name = schedule.id();
   const std::string sentence =
       resumes
@@ -230,9 +220,7 @@ Done pause_schedule(BatchAsker& schedule, const control::ScheduleStatus& before,
 Done remove_schedule(BatchAsker& schedule, const control::ScheduleStatus& before,
                      Context& context) {
   const auto change = schedule.ask(control::RemoveSchedule{before.to, before.message});
-  if (!change.ok()) {
-    return change.error();
-  }
+  TROUPE_RETURN_IF_ERROR(change);
   print_schedule_change("removed the schedule " + schedule.id() + "; its batches stay, and go on",
                         schedule.id(), *change, context.output);
   return ExitCode::done;

@@ -104,18 +104,14 @@ bool note_past_start(const control::BatchPlan& plan, const Context& context) {
 }  // namespace
 
 Done run_command(const SubmitCommand& command, Context& context) {
-  if (const auto checked = check_job_input(command, "troupe work submit"); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(check_job_input(command, "troupe work submit"));
   const std::string id = command.id.value_or(new_batch_id(context.clock));
   if (auto problem = BatchAsker::problem_of_id(id)) {
     return std::move(*problem);
   }
   auto terms = terms_of_batch(command);
   const auto pool = terms.ok() ? find_pool(command, context) : terms.error();
-  if (!pool.ok()) {
-    return pool.error();
-  }
+  TROUPE_RETURN_IF_ERROR(pool);
   terms->part.is_typed = pool->is_described;
   const control::BatchPlan plan = terms->plan;
   BatchAsker batch{id, context, true};

@@ -102,14 +102,10 @@ Done show_top(const TopCommand& command, WaitingWork& waiting, Context& context,
   Output& output = context.output;
   const auto top =
       ask_control(context.asking(), control::Top{command.by, command.kind, command.limit});
-  if (!top.ok()) {
-    return top.error();
-  }
+  TROUPE_RETURN_IF_ERROR(top);
   if (output.options().has_tables()) {
     const auto status = ask_control(context.asking(), control::Status{});
-    if (!status.ok()) {
-      return status.error();
-    }
+    TROUPE_RETURN_IF_ERROR(status);
     Report cluster = cluster_report(*status, *top);
     add_pool_rules(cluster, context);
     waiting.add_to(cluster, *status, context);

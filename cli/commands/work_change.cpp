@@ -122,9 +122,7 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
 Checked<void> announce_later_stages(const control::WorkFilter& batches, const Context& context) {
   const auto plan =
       ask_work(context, control::CancelWork{.filter = batches, .all = true, .is_dry_run = true});
-  if (!plan.ok()) {
-    return plan.error();
-  }
+  TROUPE_RETURN_IF_ERROR(plan);
   std::uint64_t jobs = 0;
   std::vector<std::string> names;
   for (const control::BlockedBatch& stage : plan->later_stages) {
@@ -148,9 +146,7 @@ Done cancel_by_prefix(const WorkCommand& command, Context& context) {
       .filter = batches, .all = true, .is_dry_run = command.is_dry_run};
   const auto named = announce_later_stages(batches, context);
   const auto result = named.ok() ? ask_work(context, cancel) : named.error();
-  if (!result.ok()) {
-    return result.error();
-  }
+  TROUPE_RETURN_IF_ERROR(result);
   const std::vector<std::string>& ids = result->batches;
   Output& output = context.output;
   if (output.options().format == Format::name) {
@@ -178,9 +174,7 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
   const std::vector<std::string> without_match =
       filter.ids.size() > 1 ? ids_without_match(filter, context) : std::vector<std::string>{};
   const auto result = send_change(command, filter, context);
-  if (!result.ok()) {
-    return result.error();
-  }
+  TROUPE_RETURN_IF_ERROR(result);
   if (!filter.ids.empty() && result->matched == 0 && result->unanswered.empty() &&
       result->unknown.empty()) {
     return Problem{ExitCode::unknown,

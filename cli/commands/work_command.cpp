@@ -21,9 +21,7 @@ Done run_work_command(const WorkCommand& command, Context& context) {
     return print_job_output(command, context);
   }
   auto filter = work_filter_of(command, context.clock.wall_now());
-  if (!filter.ok()) {
-    return filter.error();
-  }
+  TROUPE_RETURN_IF_ERROR(filter);
   if (command.what == What::show && !command.batch.empty() && !command.filter.ids.empty()) {
     return Problem{ExitCode::usage, "--batch takes no id", "it means the whole batch",
                    "for one of its jobs, give only an id such as BATCH/7"};

@@ -62,9 +62,7 @@ void print_json_rows(base::ByteView page, Output& output) {
 /// Leaves the rows in their bytes.
 Checked<control::WorkPage> page_without_rows(const Checked<base::Bytes>& body) {
   const auto end = reply_in<WorkPageEnd>(body);
-  if (!end.ok()) {
-    return end.error();
-  }
+  TROUPE_RETURN_IF_ERROR(end);
   return control::WorkPage{
       .next = end->next, .unanswered = end->unanswered, .unknown = end->unknown};
 }
@@ -85,9 +83,7 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
     auto body = ask_control_body(work_asking(context), request);
     auto page =
         format == Format::jsonl ? page_without_rows(body) : reply_in<control::WorkPage>(body);
-    if (!page.ok()) {
-      return page.error();
-    }
+    TROUPE_RETURN_IF_ERROR(page);
     if (format == Format::jsonl) {
       base::WireReader in{*body};
       count += enter_work_rows(in);
@@ -288,9 +284,7 @@ Checked<std::string> cursor_behind(const std::string& after, const Context& cont
   request.filter.batch = after.substr(0, slash);
   do {
     const auto page = ask_work(context, request);
-    if (!page.ok()) {
-      return page.error();
-    }
+    TROUPE_RETURN_IF_ERROR(page);
     const auto row = std::ranges::find(page->rows, after, &control::WorkRow::job);
     if (row != page->rows.end()) {
       return row->id;
@@ -321,9 +315,7 @@ bool selects_large_pool(const control::WorkFilter& filter, const Context& contex
 Checked<control::ListWork> list_request_of(const WorkCommand& command, control::WorkFilter filter,
                                            const Context& context) {
   auto after = cursor_behind(command.after, context);
-  if (!after.ok()) {
-    return after.error();
-  }
+  TROUPE_RETURN_IF_ERROR(after);
   const bool is_overview = context.output.options().has_tables() && command.limit == 0 &&
                            after->empty() &&
                            (filter == control::WorkFilter{} || selects_large_pool(filter, context));
@@ -356,9 +348,7 @@ Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Cont
   const std::uint64_t limit = rows_limit(command, output);
   const auto request = list_request_of(command, std::move(filter), context);
   auto page = request.ok() ? read_pages(*request, limit, context) : request.error();
-  if (!page.ok()) {
-    return page.error();
-  }
+  TROUPE_RETURN_IF_ERROR(page);
   if (command.only_open) {
     std::erase_if(page->receivers, [](const control::WorkTotal& of) {
       return of.waiting + of.running + of.failing + of.scheduled + of.blocked == 0;

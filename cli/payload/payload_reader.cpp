@@ -160,9 +160,7 @@ Checked<void> PayloadReader::bind_columns(const Cells& row) {
     const auto at = static_cast<std::size_t>(key - form_.header.begin());
     fields = terms_.fields_for(at < row.size() ? row[at] : "");
   }
-  if (!fields.ok()) {
-    return fields.error();
-  }
+  TROUPE_RETURN_IF_ERROR(fields);
   auto columns = TableColumns::bind(form_.header, *fields, terms_.key);
   if (!columns.ok()) {
     number_ = header_number_;

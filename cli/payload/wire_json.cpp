@@ -99,9 +99,7 @@ base::Result<void> append_json(std::string& out, base::ByteView value) {
   }
   out.resize(size);
   const auto decoded = decode_reply(value);
-  if (!decoded.ok()) {
-    return decoded.error();
-  }
+  TROUPE_RETURN_IF_ERROR(decoded);
   out += to_json(*decoded);
   return {};
 }

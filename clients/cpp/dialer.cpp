@@ -19,18 +19,12 @@ base::Result<transport::ConnectionKeys> read_keys_of_node(const std::filesystem:
   using transport::KeyFolder;
   const KeyFolder folder{file.parent_path()};
   const auto cluster = folder.read_key(KeyFolder::cluster);
-  if (!cluster.ok()) {
-    return cluster.error();
-  }
+  TROUPE_RETURN_IF_ERROR(cluster);
   // As the node does, it goes on while the list is faulty.
   const auto own = folder.key_of_node(file.stem(), folder.read_allowed().value_or({}));
-  if (!own.ok()) {
-    return own.error();
-  }
+  TROUPE_RETURN_IF_ERROR(own);
   const auto other = folder.read_other_cluster(cluster->public_key);
-  if (!other.ok()) {
-    return other.error();
-  }
+  TROUPE_RETURN_IF_ERROR(other);
   return transport::ConnectionKeys{cluster->public_key, *own, *other};
 }
 
@@ -44,9 +38,7 @@ base::Result<std::vector<std::string>> parse_servers(std::string_view list) {
     address = address.substr(0, address.find_last_not_of(" \t") + 1);
     address.remove_prefix(address.empty() ? 0 : address.find_first_not_of(" \t"));
     const auto server = transport::parse_node_address(address);
-    if (!server.ok()) {
-      return server.error();
-    }
+    TROUPE_RETURN_IF_ERROR(server);
     servers.push_back(*server);
     if (comma == std::string_view::npos) {
       return servers;

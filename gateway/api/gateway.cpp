@@ -167,9 +167,7 @@ void Gateway::manage(Request&& request) {
 
 Checked<void> Gateway::admit(Request& request) {
   auto parsed = parse_route(request.http->method(), request.http->target());
-  if (!parsed.ok()) {
-    return parsed.error();
-  }
+  TROUPE_RETURN_IF_ERROR(parsed);
   const Route& route = request.route = std::move(*parsed);
   request.deadline = calls.now() + route.timeout;
   if (route.what == What::file) {
@@ -197,9 +195,7 @@ Checked<void> Gateway::admit(Request& request) {
 
 Checked<void> Gateway::check_key(std::string_view authorization, const Route& route) {
   const auto client = access_.identify(authorization);
-  if (!client.ok()) {
-    return client.error();
-  }
+  TROUPE_RETURN_IF_ERROR(client);
   const auto refusal_of = [&]<class Message>(const Message& message) {
     return refusal_for(**client, control::actor_name, base::fnv1a(Message::troupe_message_name()),
                        base::to_wire(message));
@@ -241,9 +237,7 @@ Checked<void> Gateway::check_key(std::string_view authorization, const Route& ro
 Checked<void> Gateway::check_batch_key(std::string_view authorization, const std::string& pool,
                                        const std::string& message) {
   const auto client = access_.identify(authorization);
-  if (!client.ok()) {
-    return client.error();
-  }
+  TROUPE_RETURN_IF_ERROR(client);
   const auto refusal = refusal_for(**client, control::batch_prefix,
                                    base::fnv1a(control::ReadBatch::troupe_message_name()),
                                    base::to_wire(control::ReadBatch{pool, message}));
@@ -252,9 +246,7 @@ Checked<void> Gateway::check_batch_key(std::string_view authorization, const std
 
 Checked<void> Gateway::check_message(const Request& request, Call& message) {
   const auto client = access_.identify(request.http->header("Authorization"));
-  if (!client.ok()) {
-    return client.error();
-  }
+  TROUPE_RETURN_IF_ERROR(client);
   message.key = (*client)->key_name;
   const Verdict verdict =
       verdict_for(**client, message.name, message.type, message.body, !message.wants_receipt);

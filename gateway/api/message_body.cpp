@@ -156,18 +156,14 @@ Checked<base::CompactValue> encode_fields(const control::KindRow& kind, std::str
 Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageText& text) {
   const auto row = find_message(kind, text.message);
   auto payload = row.ok() ? parse_body(text.json) : row.error();
-  if (!payload.ok()) {
-    return payload.error();
-  }
+  TROUPE_RETURN_IF_ERROR(payload);
   const control::MessageRow* const found = *row;
   const bool is_described = found != nullptr;
   if (payload->object() == nullptr) {
     return bad_request("the body must be an object with the message's fields");
   }
   if (text.idempotency_key) {
-    if (const auto checked = check_idempotency_key(*text.idempotency_key); !checked.ok()) {
-      return checked.error();
-    }
+    TROUPE_RETURN_IF_ERROR(check_idempotency_key(*text.idempotency_key));
     const std::string why = is_described
                                 ? fill_once(*payload, *text.idempotency_key, *found, kind.structs)
                                 : "the fields of this message are not known, so it could run twice";
@@ -176,9 +172,7 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
     }
   }
   auto encoded = encode_fields(kind, text.message, *payload);
-  if (!encoded.ok()) {
-    return encoded.error();
-  }
+  TROUPE_RETURN_IF_ERROR(encoded);
   if (!is_described) {
     return MessageBody{.bytes = std::move(*encoded).full()};
   }

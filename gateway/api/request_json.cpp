@@ -132,9 +132,7 @@ Checked<std::string> id_of_batch(const NewBatch& fields, bool has_id, const Mess
   if (has_id && id != fields.id) {
     return bad_request("Idempotency-Key: it differs from the field 'id'");
   }
-  if (const auto checked = check_batch_id(id); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(check_batch_id(id));
   return id;
 }
 
@@ -239,9 +237,7 @@ void list_fields(JsonFields& out, const BatchesToCancel& fields) {
 
 Checked<control::CancelWork> parse_cancel_of_prefix(std::string_view body) {
   const auto fields = parse_body_fields<BatchesToCancel>(body);
-  if (!fields.ok()) {
-    return fields.error();
-  }
+  TROUPE_RETURN_IF_ERROR(fields);
   // An empty one, as of a variable that is not set, would cancel every batch.
   if (fields->prefix.empty() || fields->prefix.size() > control::batch_id_bytes_max) {
     return bad_request(fmt::format(
@@ -262,32 +258,22 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
                                batch_body_values_max)};
   }
   auto payload = parse_body(text.json);
-  if (!payload.ok()) {
-    return payload.error();
-  }
+  TROUPE_RETURN_IF_ERROR(payload);
   auto messages = take_list(*payload, "messages");
   // As a text, `after` names the part before this one. As a list, it names other batches.
   const Value::List awaited = take_list(*payload, "after").value_or(Value::List{});
   const auto fields = messages ? read_body_fields<NewBatch>(*payload) : NewBatch{};
-  if (!fields.ok()) {
-    return fields.error();
-  }
+  TROUPE_RETURN_IF_ERROR(fields);
   if (!messages || fields->pool.empty() || fields->message.empty()) {
     return bad_request(
         "a batch needs a pool, a message and a list of messages, such as "
         R"({"pool": "squares", "message": "Square", "messages": [{"number": 3}]})");
   }
-  if (const auto checked = check_new_jobs(*fields); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(check_new_jobs(*fields));
   auto id = id_of_batch(*fields, payload->find("id") != nullptr, text);
-  if (!id.ok()) {
-    return id.error();
-  }
+  TROUPE_RETURN_IF_ERROR(id);
   auto plan = plan_of_batch(*fields, awaited);
-  if (!plan.ok()) {
-    return plan.error();
-  }
+  TROUPE_RETURN_IF_ERROR(plan);
   PostedBatch batch{.id = std::move(*id),
                     .messages = std::move(*messages),
                     .plan = std::move(*plan),
@@ -302,16 +288,12 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
 
 Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatch& batch) {
   control::SubmitBatch part = batch.terms;
-  if (const auto checked = check_job_message(pool, part.message); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(check_job_message(pool, part.message));
   std::list<base::Bytes> parts;
   std::size_t bytes = 0;
   for (std::size_t at = 0; at < batch.messages.size(); ++at) {
     auto job = encode_job(pool, part.message, batch.messages[at], at);
-    if (!job.ok()) {
-      return job.error();
-    }
+    TROUPE_RETURN_IF_ERROR(job);
     base::CompactValue& value = *job;
     if (part.messages.size() == control::batch_part_messages ||
         (!part.messages.empty() && bytes + value.full_bytes() > control::batch_part_bytes)) {
@@ -327,14 +309,10 @@ Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatc
 
 Checked<PostedSchedule> parse_schedule(std::string_view body) {
   auto payload = parse_body(body);
-  if (!payload.ok()) {
-    return payload.error();
-  }
+  TROUPE_RETURN_IF_ERROR(payload);
   Value::List messages = take_list(*payload, "messages").value_or(Value::List{});
   const auto fields = read_body_fields<NewSchedule>(*payload);
-  if (!fields.ok()) {
-    return fields.error();
-  }
+  TROUPE_RETURN_IF_ERROR(fields);
   if (fields->name.empty() || fields->cron.empty() || fields->pool.empty() ||
       fields->message.empty() || messages.empty()) {
     return bad_request(
@@ -343,9 +321,7 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
         R"("message": "Square", "messages": [{"number": 3}]})");
   }
   for (const auto& checked : {check_new_jobs(*fields), check_schedule_name(fields->name)}) {
-    if (!checked.ok()) {
-      return checked.error();
-    }
+    TROUPE_RETURN_IF_ERROR(checked);
   }
   PostedSchedule schedule{.name = fields->name,
                           .messages = std::move(messages),
@@ -359,15 +335,11 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
 
 Checked<PostedSchedule> encode_schedule(const control::KindRow& pool, PostedSchedule schedule) {
   control::SetSchedule& command = schedule.terms;
-  if (const auto checked = check_job_message(pool, command.message); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(check_job_message(pool, command.message));
   std::size_t bytes = 0;
   for (const Value& fields : std::exchange(schedule.messages, {})) {
     auto job = encode_job(pool, command.message, fields, command.messages.size());
-    if (!job.ok()) {
-      return job.error();
-    }
+    TROUPE_RETURN_IF_ERROR(job);
     bytes += job->bytes.size();
     command.messages.push_back(std::move(*job).full());
     // The refusal of the schedule would become 429, which tells a client to try again.
@@ -384,9 +356,7 @@ Checked<PostedSchedule> encode_schedule(const control::KindRow& pool, PostedSche
 
 Checked<void> check_no_fields(std::string_view body) {
   const auto payload = parse_body(body);
-  if (!payload.ok()) {
-    return payload.error();
-  }
+  TROUPE_RETURN_IF_ERROR(payload);
   if (payload->object() == nullptr || !payload->object()->empty()) {
     return bad_request("this route takes no fields: its body is {}");
   }
@@ -395,9 +365,7 @@ Checked<void> check_no_fields(std::string_view body) {
 
 Checked<control::SteerPool> parse_limits(std::string_view body) {
   const auto limits = parse_body_fields<PoolLimits>(body);
-  if (!limits.ok()) {
-    return limits.error();
-  }
+  TROUPE_RETURN_IF_ERROR(limits);
   if (!limits->running_jobs_max && !limits->jobs_per_second && !limits->reset) {
     return bad_request(
         "give running_jobs_max, jobs_per_second or reset, such as "
@@ -410,18 +378,14 @@ Checked<control::SteerPool> parse_limits(std::string_view body) {
 
 Checked<control::SteerFailedJobs> parse_accept_step(std::string_view body) {
   const auto step = parse_body_fields<AcceptStep>(body);
-  if (!step.ok()) {
-    return step.error();
-  }
+  TROUPE_RETURN_IF_ERROR(step);
   return control::SteerFailedJobs{
       .accepts = true, .is_dry_run = step->dry_run, .after = step->after};
 }
 
 Checked<control::SteerFailedJobs> parse_retry_step(std::string_view body) {
   const auto step = parse_body_fields<RetryStep>(body);
-  if (!step.ok()) {
-    return step.error();
-  }
+  TROUPE_RETURN_IF_ERROR(step);
   return control::SteerFailedJobs{.failure = step->failure,
                                   .since = step->since,
                                   .until = step->until,

@@ -180,9 +180,7 @@ Checked<Route> route_below(std::string_view root, std::string_view method, std::
         route.name = base::percent_decoded(rest.substr(1, id_end - 1)).value_or("");
         const auto checked =
             route.is_for_schedules() ? check_schedule_name(route.name) : check_batch_id(route.name);
-        if (!checked.ok()) {
-          return checked.error();
-        }
+        TROUPE_RETURN_IF_ERROR(checked);
       }
       return with_parameters(std::move(route), query);
     }

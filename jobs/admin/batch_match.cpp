@@ -143,9 +143,7 @@ actors::Task<base::Result<void>> add_backoff_jobs(const StoredValues& store,
                                                   const WorkSelection& selection,
                                                   BatchMatch& match) {
   const auto batch = co_await store.batch(batch_id_of(match.shared.sender));
-  if (!batch.ok()) {
-    co_return batch.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(batch);
   // The batch will choose by this same command, so the count is that of the change.
   const BackoffJobs::Order order = match.order.for_backoff_jobs();
   PauseTally selected;
@@ -154,9 +152,7 @@ actors::Task<base::Result<void>> add_backoff_jobs(const StoredValues& store,
                             backoff_jobs_a_read, batch->pauses.largest};
   for (bool has_more = true; has_more;) {
     const auto found = co_await store.values(match.shared.sender, query);
-    if (!found.ok()) {
-      co_return found.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(found);
     has_more = !found->values.empty();
     for (const auto& value : found->values) {
       const auto job = base::from_wire<BackoffJobs::Job>(value.bytes);

@@ -101,9 +101,7 @@ actors::Task<base::Result<void>> fill_blocked_page(const StoredValues& store,
       } else if (batch.ok() && batch->is_behind_failure() &&
                  is_wanted_receiver(request.receiver, batch->status.to, true)) {
         const auto cause = co_await find_blocking_cause(store, stage_in_the_way(*batch), causes);
-        if (!cause.ok()) {
-          co_return cause.error();
-        }
+        TROUPE_CO_RETURN_IF_ERROR(cause);
         page.batches.push_back(
             {found.batch(), batch->status.to, found.mark.count, cause->id, cause->why});
       }

@@ -173,9 +173,7 @@ actors::Task<control::EndedJobs> EndedJobsPage::read(actors::AnyRef own_control)
 EndedJobsPage::Step EndedJobsPage::read_open_batches() {
   if (!filter_.batch.empty()) {
     auto batch = co_await store_.batch(filter_.batch);
-    if (!batch.ok()) {
-      co_return batch.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(batch);
     auto listed = co_await list_batch(filter_.batch, std::move(batch).value());
     if (listed.ok() && !cursor_.within) {
       cursor_ = {};
@@ -185,9 +183,7 @@ EndedJobsPage::Step EndedJobsPage::read_open_batches() {
   const bool may_skip = filter_.state == "failed" && cursor_.key.empty() && store_.has_all_marks();
   const std::size_t count_max = may_skip ? sampled_batches_max : 0;
   auto ids = co_await busy_batch_ids(store_, "", may_skip, count_max);
-  if (!ids.ok()) {
-    co_return ids.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(ids);
   std::ranges::sort(*ids);
   skips_open_ = may_skip && ids->size() >= sampled_batches_max;
   for (const std::string& id : *ids) {
@@ -210,9 +206,7 @@ EndedJobsPage::Step EndedJobsPage::read_notes() {
   const HistoryQuery query{filter_.receiver, shelves(false), after,
                            std::max(limit_, notes_a_read_min)};
   const auto page = co_await read_histories(store_, query);
-  if (!page.ok()) {
-    co_return page.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(page);
   const std::int64_t dropped_ms =
       filter_.state == "failed" && store_.has_all_marks() ? page->dropped_job_ms : page->dropped_ms;
   const base::WallTime dropped{std::chrono::milliseconds{dropped_ms}};
@@ -255,9 +249,7 @@ EndedJobsPage::Step EndedJobsPage::read_noted_ids(std::string pool) {
   const HistoryQuery query{
       pool, {actors::FailureNote::Shelf::failed_batches}, {}, actors::FailureNote::shelf_notes_max};
   const auto page = co_await read_histories(store_, query);
-  if (!page.ok()) {
-    co_return page.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(page);
   noted_pool_ = std::move(pool);
   noted_ids_.clear();
   for (const HistoryNote& note : page->notes) {
@@ -275,9 +267,7 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
   }
   const MarkWalk walk{store_, filter_.receiver, base::JobState::failed};
   const auto marks = co_await walk.read(position, failed_marks_a_read);
-  if (!marks.ok()) {
-    co_return marks.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(marks);
   if (marks->empty()) {
     cursor_ = {};
     co_return base::Result<void>{};
@@ -295,9 +285,7 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
     }
   }
   auto batches = co_await read_batches(store_, std::move(ids));
-  if (!batches.ok()) {
-    co_return batches.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(batches);
   for (const MarkWalk::Found& found : *marks) {
     const std::string id = found.batch();
     const auto at = batches->find(id);
@@ -344,9 +332,7 @@ EndedJobsPage::Step EndedJobsPage::read_all_batches() {
       .after = cursor_.key.empty() ? "" : prefix + cursor_.key,
       .with_fields = true};
   const auto page = co_await store_.page(query);
-  if (!page.ok()) {
-    co_return page.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(page);
   for (const base::StateStore::Row& row : page->rows) {
     auto reading = list_batch(row.name.substr(prefix.size()),
                               base::from_wire<BatchFields>(row.fields).value_or({}));
@@ -437,9 +423,7 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
   const MarkWalk walk{store_, filter_.receiver, base::JobState::failed};
   auto sampling = walk.sample({sampled_batches_max, counted_notes_max});
   const auto marks = co_await std::move(sampling);
-  if (!marks.ok()) {
-    co_return marks.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(marks);
   for (const MarkWalk::Found& found : *marks) {
     ids->push_back(found.batch());
     if (found.is_last) {
@@ -458,9 +442,7 @@ EndedJobsPage::Step EndedJobsPage::count_batches(std::vector<std::string> ids) {
   std::set<std::string> known;
   std::erase_if(ids, [&known](const std::string& id) { return !known.insert(id).second; });
   const auto batches = co_await read_batches(store_, ids);
-  if (!batches.ok()) {
-    co_return batches.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(batches);
   for (const std::string& id : ids) {  // the latest one is the example
     const auto at = batches->find(id);
     if (at != batches->end() && at->second.ok() && is_wanted(*at->second)) {

@@ -166,9 +166,7 @@ actors::Task<> FailedJobsStep::count_total() {
 FailedJobsStep::Step FailedJobsStep::take_marks() {
   const MarkWalk walk{values_, request_.receiver, base::JobState::failed};
   const auto marks = co_await walk.read(cursor_.position, failed_batches_at_once);
-  if (!marks.ok()) {
-    co_return marks.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(marks);
   is_done_ = marks->empty();
   std::vector<std::string> ids;
   for (const MarkWalk::Found& found : *marks) {
@@ -177,9 +175,7 @@ FailedJobsStep::Step FailedJobsStep::take_marks() {
     }
   }
   const auto batches = co_await read_batches(values_, std::move(ids));
-  if (!batches.ok()) {
-    co_return batches.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(batches);
   const control::WorkFilter before_start{.until = cursor_.began};
   for (const MarkWalk::Found& found : *marks) {
     const auto batch = batches->find(found.batch());
@@ -272,9 +268,7 @@ FailedJobsStep::Step FailedJobsStep::go_on_with_batch() {
 FailedJobsStep::Step FailedJobsStep::retry_listed_jobs() {
   BegunBatch& begun = cursor_.batch;
   const auto batch = co_await values_.batch(begun.id);
-  if (!batch.ok()) {
-    co_return batch.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(batch);
   JobListing listing{*batch, filter_, begun.from,
                      request_.is_dry_run ? failed_step_jobs : single_retries_max + 1};
   auto served = co_await values_.serve(begun.id, listing);

@@ -78,9 +78,7 @@ actors::Task<base::Result<std::vector<MarkWalk::Found>>> MarkWalk::read(
     const base::MarkQuery query{.after = {std::max(position.key, stem), position.sender},
                                 .count_max = seeks_pool ? 1 : count_max};
     auto page = co_await store_.marks(query);
-    if (!page.ok()) {
-      co_return page.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(page);
     base::MarkRow next =
         page->next.value_or(base::MarkRow{std::string{base::QueueMark::behind_keys}});
     for (base::MarkRow& row : page->rows) {
@@ -116,9 +114,7 @@ actors::Task<base::Result<std::vector<MarkWalk::Found>>> MarkWalk::sample(Sample
   std::vector<Found> all;
   for (Position position; all.size() < bounds.count_max;) {
     auto found = co_await read(position, bounds.of_each_pool);
-    if (!found.ok()) {
-      co_return found.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(found);
     if (found->empty()) {
       break;
     }

@@ -84,9 +84,7 @@ actors::Task<> change_named_job(const StoredValues& store, const ScanWork& reque
 actors::Task<base::Result<NamedJob>> find_named_job(const StoredValues& store,
                                                     actors::BatchJobId id) {
   const auto batch = co_await store.batch(id.batch);
-  if (!batch.ok()) {
-    co_return batch.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(batch);
   if (id.index >= batch->status.size) {
     co_return base::Error{base::Errc::not_found,
                           fmt::format("the batch '{}' has {} jobs, which count from 0", id.batch,

@@ -100,9 +100,7 @@ actors::Task<base::Result<control::BatchList>> list_stored_batches(const StoredV
       control::batch_prefix + request.prefix, request.after,
       request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true};
   const auto page = co_await store.page(query);
-  if (!page.ok()) {
-    co_return page.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(page);
   control::BatchList list{.next = page->next};
   for (const base::StateStore::Row& row : page->rows) {
     if (control::BatchStatus status = listed_status(batch_id_of(row.name), batch_in(row));
@@ -120,9 +118,7 @@ actors::Task<base::Result<std::vector<std::string>>> busy_batch_ids(const Stored
   const base::WallTime until = busy_batches_due(store.system().clock().wall_now());
   auto listed =
       co_await list_stored_senders(store, until, control::batch_prefix + prefix, count_max);
-  if (!listed.ok()) {
-    co_return listed.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(listed);
   const auto has_started = [](const StoredSender& sender) {
     return !base::WaitingList::holds(sender.due) ||
            base::WaitingList::at(sender.due).number != base::WaitingList::unstarted;
@@ -168,9 +164,7 @@ actors::Task<base::Result<control::BatchList>> overview_of_batches(const StoredV
     const MarkWalk walk{store, {}, base::JobState::behind_failure};
     auto sampling = walk.sample({overview_failed_max, overview_batches_max});
     const auto stuck = co_await std::move(sampling);
-    if (!stuck.ok()) {
-      co_return stuck.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(stuck);
     for (const MarkWalk::Found& found : *stuck) {
       if (found.batch().starts_with(prefix)) {
         ids->push_back(found.batch());
@@ -187,9 +181,7 @@ actors::Task<base::Result<control::BatchList>> overview_of_batches(const StoredV
     }
   }
   const auto batches = co_await read_batches(store, std::move(ids).value());
-  if (!batches.ok()) {
-    co_return batches.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(batches);
   for (const auto& [id, batch] : *batches) {
     if (!batch.ok() || batch->status.open() > 0 || batch->status.failed > 0 ||
         batch->awaits_start()) {
@@ -311,9 +303,7 @@ actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
       control::schedule_prefix + request.prefix, request.after,
       request.limit == 0 ? schedules_a_page : std::min(request.limit, schedules_a_page), true};
   const auto page = co_await store.page(query);
-  if (!page.ok()) {
-    co_return page.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(page);
   control::ScheduleList list{.next = page->next};
   for (const base::StateStore::Row& row : page->rows) {
     // One that was removed has no fields, while its last batch is on its way.

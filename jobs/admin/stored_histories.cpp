@@ -35,9 +35,7 @@ actors::Task<base::Result<std::vector<base::StateStore::Row>>> list_histories(
                                     .with_fields = true};
   do {
     auto page = co_await store.page(query);
-    if (!page.ok()) {
-      co_return page.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(page);
     std::ranges::move(page->rows, std::back_inserter(all));
     query.after = page->next;
   } while (!query.after.empty());
@@ -49,9 +47,7 @@ actors::Task<base::Result<std::vector<base::StateStore::Row>>> list_histories(
 actors::Task<base::Result<HistoryPage>> read_histories(const StoredValues& store,
                                                        HistoryQuery query) {
   const auto histories = co_await list_histories(store);
-  if (!histories.ok()) {
-    co_return histories.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(histories);
   HistoryPage page;
   std::string end;
   for (const base::StateStore::Row& history : *histories) {
@@ -71,9 +67,7 @@ actors::Task<base::Result<HistoryPage>> read_histories(const StoredValues& store
       const BatchReading::Query wanted{
           folder, query.after.empty() ? "" : folder + '/' + query.after + '0', query.count};
       const auto found = co_await store.values(history.name, wanted);
-      if (!found.ok()) {
-        co_return found.error();
-      }
+      TROUPE_CO_RETURN_IF_ERROR(found);
       for (const actors::DeferredValues::Value& value : found->values) {
         page.notes.push_back({value.key.substr(folder.size() + 1),
                               base::from_wire<actors::FailureNote>(value.bytes).value_or({})});
@@ -92,9 +86,7 @@ actors::Task<base::Result<std::optional<actors::FailureNote>>> find_in_histories
     const StoredValues& store, std::string id) {
   using Found = std::optional<actors::FailureNote>;
   const auto histories = co_await list_histories(store);
-  if (!histories.ok()) {
-    co_return histories.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(histories);
   const std::string key = HistoryActor::entry_of_job(id);
   for (const base::StateStore::Row& history : *histories) {
     const base::StateStore::EntryQuery of_place{history.name, key, {}, 1};
@@ -108,14 +100,10 @@ actors::Task<base::Result<std::optional<actors::FailureNote>>> find_in_histories
     const auto place = base::from_wire<HistoryActor::Place>(entries->state.entries.at(key));
     const BatchReading::Query of_note{place.value_or({}).key(), {}, 1};
     const auto found = co_await store.values(history.name, of_note);
-    if (!found.ok()) {
-      co_return found.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(found);
     if (!found->values.empty()) {
       auto note = base::from_wire<actors::FailureNote>(found->values.front().bytes);
-      if (!note.ok()) {
-        co_return note.error();
-      }
+      TROUPE_CO_RETURN_IF_ERROR(note);
       co_return Found{std::move(note).value()};
     }
   }

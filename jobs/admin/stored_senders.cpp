@@ -59,9 +59,7 @@ base::Result<bool> SenderReading::take(base::Result<Store::EntryPage>& page) {
     if (bytes.empty()) {
       continue;
     }
-    if (const auto added = is_outbox ? add_message(bytes) : add_reminder(bytes); !added.ok()) {
-      return added.error();
-    }
+    TROUPE_RETURN_IF_ERROR(is_outbox ? add_message(bytes) : add_reminder(bytes));
   }
   query.from = page->next;
   if (query.from.empty() && is_outbox && selection_.wants_reminders_of(query.name)) {
@@ -73,9 +71,7 @@ base::Result<bool> SenderReading::take(base::Result<Store::EntryPage>& page) {
 
 base::Result<void> SenderReading::add_message(const base::Bytes& bytes) {
   const auto entry = base::from_wire<actors::ForeignOutboxEntry>(bytes);
-  if (!entry.ok()) {
-    return entry.error();
-  }
+  TROUPE_RETURN_IF_ERROR(entry);
   const WorkId id{.sender = query.name, .serial = entry->content.key.serial()};
   const std::string receiver = entry->to.value_or(actors::StoredAddress{}).name;
   if (!found.wants(id)) {
@@ -91,9 +87,7 @@ base::Result<void> SenderReading::add_message(const base::Bytes& bytes) {
 
 base::Result<void> SenderReading::add_reminder(const base::Bytes& bytes) {
   const auto entry = base::from_wire<actors::ReminderEntry>(bytes);
-  if (!entry.ok()) {
-    return entry.error();
-  }
+  TROUPE_RETURN_IF_ERROR(entry);
   const WorkId id{.sender = query.name,
                   .part = WorkId::Part::reminder,
                   .reminder = entry->type + "/" + entry->key};
@@ -121,9 +115,7 @@ actors::Task<base::Result<StoredSenders>> list_stored_senders(const StoredValues
   StoredSenders senders;
   for (bool has_more = true; has_more;) {
     auto page = co_await store.due(query);
-    if (!page.ok()) {
-      co_return page.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(page);
     has_more = page->size() == query.count_max;
     if (has_more) {
       query.after = page->back();

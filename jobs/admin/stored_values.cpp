@@ -56,9 +56,7 @@ actors::Task<base::Result<StoredValues::Values>> StoredValues::values(
     if (!found.ok() && found.error().code == base::Errc::not_found) {
       co_return Values{};
     }
-    if (!found.ok()) {
-      co_return found.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(found);
     for (const auto& [key, entry] : found->state.entries) {
       parts.add(key, entry);
     }
@@ -88,9 +86,7 @@ actors::Task<base::Result<BatchFields>> StoredValues::batch(std::string id) cons
 actors::Task<base::Result<void>> StoredValues::serve(std::string id, BatchReading& search) const {
   for (auto query = search.wanted(); query; query = search.wanted()) {
     auto found = co_await values(control::batch_prefix + id, *query);
-    if (!found.ok()) {
-      co_return found.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(found);
     try {
       search.take(std::move(found->values));
     } catch (const std::exception& damage) {

@@ -156,9 +156,7 @@ ChildProcess::Obedience::~Obedience() {
 base::Result<std::unique_ptr<ChildProcess>> ChildProcess::start(Options options,
                                                                 const base::Clock& clock) {
   std::unique_ptr<ChildProcess> child{new ChildProcess{std::move(options), clock}};
-  if (auto begun = child->begin(); !begun.ok()) {
-    return begun.error();
-  }
+  TROUPE_RETURN_IF_ERROR(child->begin());
   return child;
 }
 
@@ -169,9 +167,7 @@ base::Result<void> ChildProcess::begin() {
   Launch what = std::move(options_.launch);
   const std::string_view input = std::exchange(options_.input, {});
   const base::Result<GroupSlot*> group_slot = GroupKeeper::of_this_process().take_slot();
-  if (!group_slot.ok()) {
-    return group_slot.error();
-  }
+  TROUPE_RETURN_IF_ERROR(group_slot);
   group_slot_ = what.group_slot = *group_slot;
   const base::Descriptor input_file = input.empty() ? base::Descriptor{} : file_with(input);
   bell_ = base::Descriptor{::eventfd(0, EFD_CLOEXEC)};
@@ -194,9 +190,7 @@ base::Result<void> ChildProcess::begin() {
   what.descriptors.insert(what.descriptors.begin(),
                           {input_file.number(), write_ends[0].number(), write_ends[1].number()});
   const base::Result<pid_t> launched = launch(std::move(what));
-  if (!launched.ok()) {
-    return launched.error();
-  }
+  TROUPE_RETURN_IF_ERROR(launched);
   id_ = *launched;
   process_ = base::Descriptor{static_cast<int>(::syscall(SYS_pidfd_open, id_, 0))};
   last_change_at_ = clock_.now();

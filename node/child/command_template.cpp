@@ -220,25 +220,19 @@ base::Result<CommandTemplate> CommandTemplate::parse(
   }
   CommandTemplate command;
   for (const std::string& word : words) {
-    if (auto added = command.add_word(word); !added.ok()) {
-      return added.error();
-    }
+    TROUPE_RETURN_IF_ERROR(command.add_word(word));
     if (command.words_.size() == 1 && !command.fields_.empty()) {
       return wrong_command("a field cannot name the program, or any client could run any program");
     }
   }
   for (const std::string& field : further_fields) {
-    if (auto added = command.add_field(field); !added.ok()) {
-      return added.error();
-    }
+    TROUPE_RETURN_IF_ERROR(command.add_field(field));
   }
   for (base::FieldSchema& field : command.fields_) {
     field.type = field.type.empty() ? "string" : field.type;
   }
   command.find_scripts();
-  if (auto safe = command.check_safety(); !safe.ok()) {
-    return safe.error();
-  }
+  TROUPE_RETURN_IF_ERROR(command.check_safety());
   return command;
 }
 
@@ -266,9 +260,7 @@ base::Result<void> CommandTemplate::add_word(std::string_view text) {
                         "the braces are text, write {{{{{0}}}}}",
                         field));
       }
-      if (auto added = add_field(field); !added.ok()) {
-        return added;
-      }
+      TROUPE_RETURN_IF_ERROR(add_field(field));
       taken = field.size() + 2;
       word.push_back({std::string{field.substr(0, colon)}, true});
       word.emplace_back();
@@ -311,9 +303,7 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
     const Part* culprit = nullptr;  // the field that gave the first letter, or was empty before it
     for (const Part& part : word) {
       const auto text = part.is_field ? text_of_field(message, part.text) : part.text;
-      if (!text.ok()) {
-        return text.error();
-      }
+      TROUPE_RETURN_IF_ERROR(text);
       // Nobody has checked the types of a job that was submitted before its pool was hosted.
       if (part.is_field && is_in_script(word) && *text != "true" && *text != "false" &&
           text->find_first_not_of("0123456789+-.e") != std::string::npos) {

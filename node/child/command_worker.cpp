@@ -101,9 +101,7 @@ base::Result<void> CommandWorker::host(
     Kinds& kinds, const std::string& name, const Config::CommandPool& pool,
     const std::stop_token& node_stop, std::shared_ptr<const actors::detail::ClusterAccess> access) {
   auto command = CommandTemplate::parse(pool.command, pool.fields);
-  if (!command.ok()) {
-    return command.error();
-  }
+  TROUPE_RETURN_IF_ERROR(command);
   std::vector<std::string> variables = pool.environment;
   if (!pool.keys.empty()) {
     if (::access(pool.keys.c_str(), R_OK) != 0) {

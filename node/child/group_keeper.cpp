@@ -93,15 +93,11 @@ base::Result<GroupSlot*> GroupKeeper::take_slot() {
   const base::MutexLock lock{mutex_};
   // After a fork(), the table and its keeper are those of the parent.
   if (owner_ != ::getpid()) {
-    if (auto made = make_table(); !made.ok()) {
-      return made.error();
-    }
+    TROUPE_RETURN_IF_ERROR(make_table());
   }
   // A new keeper finds the groups of one that was killed.
   if (keeper_ == 0 || ::waitpid(keeper_, nullptr, WNOHANG) != 0) {
-    if (auto started = start_keeper(); !started.ok()) {
-      return started.error();
-    }
+    TROUPE_RETURN_IF_ERROR(start_keeper());
   }
   if (!free_.empty()) {
     GroupSlot* const group_slot = free_.back();
@@ -155,9 +151,7 @@ base::Result<void> GroupKeeper::start_keeper() {
     keeper.function = &keep_groups;
   }
   const base::Result<pid_t> started = launch(std::move(keeper));
-  if (!started.ok()) {
-    return started.error();
-  }
+  TROUPE_RETURN_IF_ERROR(started);
   keeper_ = *started;
   return {};
 }

@@ -12,9 +12,7 @@ using base::Error;
 base::Result<actors::AnyRef> Activator::activate(const Request& request) {
   auto actor =
       request.own != nullptr ? base::Result<OwnActor>{*request.own} : actor_of_kind(request);
-  if (!actor.ok()) {
-    return actor.error();
-  }
+  TROUPE_RETURN_IF_ERROR(actor);
   actors::SpawnOptions& options = actor->options;
   options.name = request.name;
   options.epoch = request.epoch;
@@ -58,9 +56,7 @@ base::Result<OwnActor> Activator::actor_of_kind(const Request& request) const {
   }
   auto options = request.options.empty() ? base::Result<actors::SpawnOptions>{kind->options}
                                          : decode_options(request.options);
-  if (!options.ok()) {
-    return options.error();
-  }
+  TROUPE_RETURN_IF_ERROR(options);
   return OwnActor{kind->counted_type, std::move(factory).value(), std::move(options).value()};
 }
 

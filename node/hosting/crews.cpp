@@ -100,9 +100,7 @@ base::Result<Crew> Crews::start(const FindCrew& wanted) {
     return Error{Errc::not_found, "this node hosts no pool '" + wanted.kind + "'"};
   }
   auto factory = kind->prepare({});
-  if (!factory.ok()) {
-    return factory.error();
-  }
+  TROUPE_RETURN_IF_ERROR(factory);
   actors::SpawnOptions options = kind->options;
   options.name = wanted.name + std::string{actors::crew_suffix};
   if (wanted.revision > 0) {
@@ -119,9 +117,7 @@ base::Result<Crew> Crews::start(const FindCrew& wanted) {
       actors::detail::pool_type(*kind->type),
       actors::make_maker<PoolActor>(std::shared_ptr<const actors::detail::PoolSetup>{setup}),
       std::move(options), nullptr);
-  if (!crew.ok()) {
-    return crew.error();
-  }
+  TROUPE_RETURN_IF_ERROR(crew);
   return Crew{
       .ref = *crew, .workers = workers, .revision = wanted.revision, .takes_early_offers = true};
 }

@@ -157,9 +157,7 @@ base::Result<void> EnumRegistry::on_answer(const registry::StoreAnswer& answer) 
   // A running node does not look again. It would undo what an operator has told another to forget.
   if (!is_recorded_) {
     const base::Result<bool> kept = keep(own_);
-    if (!kept.ok()) {
-      return kept.error();
-    }
+    TROUPE_RETURN_IF_ERROR(kept);
     is_recorded_ = *kept;
   }
   for (Spawned& spawned : std::exchange(spawned_, {})) {
@@ -198,9 +196,7 @@ void EnumRegistry::keep_spawned(Spawned spawned) {
 
 base::Result<bool> EnumRegistry::keep(const Wanted& wanted) {
   base::Result<registry::Settings> change = change_for(wanted, stored_);
-  if (!change.ok()) {
-    return change.error();
-  }
+  TROUPE_RETURN_IF_ERROR(change);
   if (change->empty()) {
     return true;
   }

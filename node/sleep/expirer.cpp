@@ -74,9 +74,7 @@ Task<base::Result<void>> Expirer::pass(base::WallTime from) {
     query.count_max = page_size_;
     const base::Result<Page> page =
         co_await tasks_.ask<Page>(&base::ExpiryStore::list_expired, store, query);
-    if (!page.ok()) {
-      co_return page.error();
-    }
+    TROUPE_CO_RETURN_IF_ERROR(page);
     if (!page->empty()) {
       stands_at_ = base::ExpiryList::time_of(page->front().due.time);
       query.after = page->back().due;

@@ -30,9 +30,7 @@ class MemoryClient::NodeChannel final : public ClientSession {
   NodeChannel& operator=(const NodeChannel&) = delete;
 
   base::Result<void> send(base::ByteView records, base::TimePoint /*deadline*/) override {
-    if (auto checked = check_size(records); !checked.ok()) {
-      return checked;
-    }
+    TROUPE_RETURN_IF_ERROR(check_size(records));
     if (failure() || !has_room()) {
       return failure().value_or(
           base::Error{base::Errc::timed_out, address_ + " takes no more records"});
