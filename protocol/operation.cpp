@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <span>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 #include "actors/message/readable_types.hpp"

@@ -4,8 +4,6 @@
 #include <cstddef>
 #include <unordered_map>
 
-#include "base/check.hpp"
-
 namespace troupe::registry {
 
 namespace {

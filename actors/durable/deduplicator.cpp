@@ -1,7 +1,6 @@
 #include "actors/durable/deduplicator.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 #include <utility>
 
 #include "actors/ask.hpp"

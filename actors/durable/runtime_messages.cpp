@@ -1,6 +1,5 @@
 #include "actors/durable/runtime_messages.hpp"
 
-#include <stdexcept>
 #include <string>
 
 #include "actors/state/large_body.hpp"

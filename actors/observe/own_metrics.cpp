@@ -1,7 +1,6 @@
 #include "actors/observe/own_metrics.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <stdexcept>
 #include <utility>
 

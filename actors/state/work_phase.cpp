@@ -1,7 +1,5 @@
 #include "actors/state/work_phase.hpp"
 
-#include <string>
-
 #include "base/check.hpp"
 
 namespace troupe::actors {

@@ -1,7 +1,6 @@
 #include "actors/system/blocking_calls.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <stop_token>

@@ -1,6 +1,5 @@
 #include "actors/system/namesakes.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <initializer_list>
 #include <string_view>

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
-#include <variant>
 
 #include "base/text/characters.hpp"
 #include "cli/cluster/client_channel.hpp"

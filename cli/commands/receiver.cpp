@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "base/text/suggest.hpp"
 #include "cli/payload/text_decoder.hpp"

@@ -1,9 +1,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <tuple>
-#include <utility>
 
 #include "base/text/characters.hpp"
 #include "cli/commands/work_advice.hpp"

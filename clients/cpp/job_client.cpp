@@ -1,6 +1,5 @@
 #include <memory>
 #include <stdexcept>
-#include <utility>
 
 #include "actors/activation.hpp"
 #include "actors/state/job_context.hpp"

@@ -1,7 +1,6 @@
 #include "jobs/admin/stored_values.hpp"
 
 #include <functional>
-#include <stdexcept>
 
 #include "actors/system/observer.hpp"
 

@@ -1,6 +1,5 @@
 #include "jobs/batch/followers.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/backoff.hpp"

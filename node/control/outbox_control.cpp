@@ -4,7 +4,6 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "actors/activation.hpp"
 #include "actors/coroutine/channel.hpp"

@@ -10,7 +10,6 @@
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
-#include <string_view>
 
 #include "base/cgroup.hpp"
 #include "base/descriptor.hpp"

@@ -1,7 +1,6 @@
 #include "node/routing/peer/rounded_values.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 #include "base/wire/message.hpp"
 
