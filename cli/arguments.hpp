@@ -30,6 +30,11 @@ struct Settings {
   std::string job_id{};  ///< of the job whose process this is; empty: none
   std::string traceparent{};  ///< which that job has passed on
   bool has_timeout_flag = false;  ///< the timeout is given, and not by TROUPE_TIMEOUT
+
+  /// For a command with a default of its own.
+  [[nodiscard]] base::Duration timeout_or(base::Duration usual) const {
+    return timeout_given ? timeout : usual;
+  }
 };
 
 /// For messages: "127.0.0.1:7400, n2:7401".

@@ -142,8 +142,7 @@ std::string completion_script(const std::string& shell) {
 }
 
 Done run_command(const CompleteCommand& command, Context& context) {
-  Asking asking = context.asking();
-  asking.timeout = std::min(asking.timeout, completion_max);
+  const Asking asking = context.asking(std::min(context.settings.timeout, completion_max));
   std::vector<Choice> choices = command.choices;
   for (Choice& living : living_choices(command, asking)) {
     choices.push_back({command.before + living.word, std::move(living.about)});

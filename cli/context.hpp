@@ -1,7 +1,7 @@
 #pragma once
 
 #include <istream>
-#include <memory>
+#include <optional>
 
 #include "base/clock.hpp"
 #include "cli/arguments.hpp"
@@ -20,8 +20,8 @@ struct Context {
   const Settings& settings;
   bool has_input = false;  ///< see World
 
-  [[nodiscard]] Asking asking() const {
-    return {cluster, servers_text(settings.servers), settings.timeout};
+  [[nodiscard]] Asking asking(std::optional<base::Duration> timeout = {}) const {
+    return {cluster, servers_text(settings.servers), timeout.value_or(settings.timeout)};
   }
 };
 

@@ -81,9 +81,7 @@ void BatchAsker::note_attempt(const clients::Answer& answer, bool is_repeated) {
 }
 
 base::Duration BatchAsker::timeout() const {
-  const Settings& settings = context_.settings;
-  return settings.timeout_given ? std::max(settings.timeout, batch_request_timeout_min)
-                                : batch_request_timeout;
+  return std::max(context_.settings.timeout_or(batch_request_timeout), batch_request_timeout_min);
 }
 
 Problem BatchAsker::problem_of(const clients::Answer& answer) const {

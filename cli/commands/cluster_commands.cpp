@@ -198,8 +198,7 @@ Done run_command(const HealthCommand& command, Context& context) {
 
 Done run_command(const DrainCommand& command, Context& context) {
   context.output.note("draining " + command.node + " …");
-  Asking asking = context.asking();
-  asking.timeout = context.settings.timeout_given ? context.settings.timeout : drain_default;
+  const Asking asking = context.asking(context.settings.timeout_or(drain_default));
   const auto drained = ask_control(asking, command);
   if (!drained.ok()) {
     return drained.error();

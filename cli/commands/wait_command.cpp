@@ -91,10 +91,8 @@ Done run_command(const WaitCommand& command, Context& context) {
     }
     conditions.push_back(std::move(*condition));
   }
-  const base::Duration timeout =
-      context.settings.timeout_given ? context.settings.timeout : wait_default;
+  const base::Duration timeout = context.settings.timeout_or(wait_default);
   const base::TimePoint deadline = context.clock.now() + timeout;
-  Asking asking = context.asking();
   std::size_t at = 0;
   Problem last{ExitCode::try_again, {}, {}, {}};
   while (at < conditions.size()) {
@@ -105,8 +103,7 @@ Done run_command(const WaitCommand& command, Context& context) {
       last.todo = "'troupe status' shows the cluster; --timeout gives more time";
       return last;
     }
-    asking.timeout = std::min(left, request_max);
-    const auto lacks = missing(conditions[at], asking);
+    const auto lacks = missing(conditions[at], context.asking(std::min(left, request_max)));
     if (!lacks.ok() && !is_passing(lacks.error())) {
       return lacks.error();
     }

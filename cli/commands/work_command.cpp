@@ -119,9 +119,7 @@ std::optional<base::WallTime> parse_wall_time(const std::string& text) {
 }
 
 Asking work_asking(const Context& context) {
-  Asking asking = context.asking();
-  asking.timeout = context.settings.timeout_given ? asking.timeout : work_timeout;
-  return asking;
+  return context.asking(context.settings.timeout_or(work_timeout));
 }
 
 std::uint32_t work_wait_ms(const Context& context) {

@@ -90,8 +90,6 @@ void tell_ended(Children& children, Output& output) {
 
 /// Waits until all nodes are up. Returns false if a signal came or the nodes ended.
 Checked<bool> wait_until_up(std::size_t nodes, Children& children, Context& context) {
-  Asking asking = context.asking();
-  asking.timeout = status_timeout;
   const base::TimePoint deadline = context.clock.now() + start_max;
   Problem last{ExitCode::try_again, "the nodes do not see each other", {}, {}};
   while (context.clock.now() < deadline) {
@@ -99,7 +97,7 @@ Checked<bool> wait_until_up(std::size_t nodes, Children& children, Context& cont
     if (children.stop_requested() || children.running() < nodes) {
       return false;
     }
-    const auto status = ask_control(asking, control::Status{});
+    const auto status = ask_control(context.asking(status_timeout), control::Status{});
     if (!status.ok()) {
       last = status.error();
     } else if (status->ready && status->members.size() >= nodes) {
