@@ -157,7 +157,10 @@ void Output::note(std::string_view text) {
 }
 
 void Output::alert(std::string_view text) {
-  notes_ << printable(text) << '\n' << std::flush;
+  if (!text.empty()) {
+    data_.flush();
+    notes_ << printable(text) << '\n' << std::flush;
+  }
 }
 
 void Output::warn_once(const std::vector<std::string>& warnings) {

@@ -62,7 +62,7 @@ class Output {
   void reply(const Value& value);
   /// Prints what a command has done: as a sentence, a name, or a value.
   void done(std::string_view sentence, std::string_view name, const Value& value);
-  /// Prints progress for the user, unless -q is set.
+  /// Prints progress for the user behind all results so far, unless it is empty or -q is set.
   void note(std::string_view text);
   /// As note(), but also with -q: something is lost or left out, or was probably not meant.
   void alert(std::string_view text);

@@ -171,7 +171,6 @@ Done run_command(const NodeListCommand&, Context& context) {
   const std::vector<std::string> notes = std::exchange(report.remarks, {});
   report.value = Value{*report.value.find("members")};
   context.output.report(report);
-  context.output.flush();
   for (const std::string& line : notes) {
     context.output.note(line);
   }

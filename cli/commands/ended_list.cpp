@@ -129,7 +129,6 @@ Done list_ended_jobs(const WorkCommand& command, const control::WorkFilter& filt
   } else if (output.options().format == Format::json || output.options().format == Format::yaml) {
     output.report({.value = ended_jobs_value(*ended)});
   }
-  output.flush();
   for (const std::string& sentence : ended->omitted) {
     output.alert(sentence);
   }

@@ -45,7 +45,6 @@ Checked<Listed> for_each_name(const ListCommand& command, const Asking& asking,
 }
 
 ExitCode say_what_is_left_out(const Listed& listed, Output& output) {
-  output.flush();
   if (listed.has_more) {
     const bool is_counted = std::cmp_greater(listed.total, listed.count);
     output.note(fmt::format("these are the first {}{} names; leave out --limit to see more",

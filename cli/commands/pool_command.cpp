@@ -87,9 +87,7 @@ Done show_pool_rule(const std::string& pool, const Context& context) {
                          .names = {pool},
                          .value = to_value(rule)});
   context.output.flush();
-  if (const std::string advice = advice_for_receiver(pool, context); !advice.empty()) {
-    context.output.note(advice);
-  }
+  context.output.note(advice_for_receiver(pool, context));
   return ExitCode::done;
 }
 
@@ -137,7 +135,6 @@ Done steer_pool(const PoolCommand& command, const control::SteerPool& change, Co
   Output& output = context.output;
   output.done(steering_sentence(command, *result, context.clock.wall_now()), command.pool,
               to_value(*result));
-  output.flush();
   if (change.running_jobs_max == 0U || change.jobs_per_second == 0.0) {
     output.note("0 means no limit; to let no job begin: troupe work pause " +
                 shell_operand(command.pool));

@@ -119,7 +119,6 @@ Done list_blocked_batches(const WorkCommand& command, const control::WorkFilter&
   } else {
     output.report(report);
   }
-  output.flush();
   if (!request.after.empty()) {
     output.note("for the next page, add --after " + request.after);
   }

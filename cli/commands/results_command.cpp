@@ -56,9 +56,7 @@ class BatchWaitNotes {
       context_.output.note(
           is_before_start ? "the batch " + batch_start_sentence(status, context_.clock.wall_now())
                           : "the last failure: " + news);
-      if (!advice.empty()) {
-        context_.output.note(advice);
-      }
+      context_.output.note(advice);
     }
     show_progress(status);
   }

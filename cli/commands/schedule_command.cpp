@@ -31,7 +31,6 @@ void print_schedule_change(const std::string& sentence, const std::string& name,
   fields.push_back({"is_new", change.is_new});
   fields.push_back({"is_changed", change.is_changed});
   output.done(sentence, name, fields);
-  output.flush();
 }
 
 Done set_schedule(const ScheduleCommand& command, Context& context) {
@@ -135,7 +134,6 @@ Done list_schedules(const std::string& prefix, Context& context) {
   } else {
     output.report(report);
   }
-  output.flush();
   return report_unknown(all.unknown, output);
 }
 
@@ -169,7 +167,6 @@ Done show_schedule(BatchAsker& schedule, const control::ScheduleStatus& status, 
       }
     }
   }
-  output.flush();
   if (!list.ok()) {
     output.note("the stages of its runs are unknown: " + list.error().what);
   }

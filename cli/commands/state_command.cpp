@@ -56,7 +56,6 @@ Done get_state(const StateCommand& command, Context& context) {
     return Problem{ExitCode::internal, "the stored state cannot be read", "it is no MessagePack",
                    "'troupe store export' shows its bytes"};
   }
-  context.output.flush();
   for (const std::string& field : state->cut_fields) {
     context.output.alert((command.is_exact ? "the large map '" + field + "' is left out"
                                            : "'" + field + "' has more items than these") +
@@ -291,7 +290,6 @@ class StateListing {
   /// False if a field is unknown: after such a typo, an empty list means nothing.
   bool say_what_is_left_out() {
     bool knows_fields = true;
-    output_.flush();
     if (is_cut_) {
       output_.note(
           fmt::format("these are the first {} states; leave out --limit to see more", shown_));

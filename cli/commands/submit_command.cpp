@@ -156,9 +156,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
   } else if (runs_nothing && context.output.options().format == Format::name) {
     context.output.note(sentence);
   }
-  if (const std::string advice = advice_for_blocked_batch(shown); !advice.empty()) {
-    context.output.note(advice);
-  }
+  context.output.note(advice_for_blocked_batch(shown));
   context.output.note("for its results: troupe work wait " + shell_operand(id));
   return status.is_cancelled || is_too_late ? ExitCode::negative : ExitCode::done;
 }

@@ -159,7 +159,6 @@ Done cancel_by_prefix(const WorkCommand& command, Context& context) {
                     base::abridged(fmt::format("{}", fmt::join(ids, ", ")))),
         {}, to_value(*result));
   }
-  output.flush();
   return report_gaps(result->unanswered, result->unknown, output);
 }
 

@@ -33,7 +33,7 @@ class JobOutputPrinter {
     note_once(read.note);
   }
   void note_once(const std::string& text) {
-    if (std::exchange(last_note_, text) != text && !text.empty()) {
+    if (std::exchange(last_note_, text) != text) {
       output_.note(text);
     }
   }

@@ -125,7 +125,6 @@ Done show_work(const std::string& id, Context& context) {
     output.text("\n");
     output.report(history);
   }
-  output.flush();
   if (is_outline) {
     const control::WorkRow& row = details->row;
     const bool is_of_batch = actors::BatchJobId::parse(row.job).has_value();
