@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "base/cgroup.hpp"
+#include "base/descriptor.hpp"
 #include "base/errors.hpp"
 #include "base/log_journal.hpp"
 #include "clients/cpp/connection.hpp"
@@ -71,27 +72,17 @@ class Witness {
     const sigset_t passed = passed_signals();
     (void)std::signal(SIGCHLD, SIG_DFL);  // if it were ignored, the exit code would be lost
     pthread_sigmask(SIG_BLOCK, &passed, nullptr);
-    signals_ = signalfd(-1, &passed, SFD_CLOEXEC | SFD_NONBLOCK);
-    socket_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    signals_ = base::Descriptor{signalfd(-1, &passed, SFD_CLOEXEC | SFD_NONBLOCK)};
+    socket_ = base::Descriptor{socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
     const int on = 1;
     const sockaddr_un any{.sun_family = AF_UNIX, .sun_path = {}};  // the kernel chooses a free name
-    if (setsockopt(socket_, SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0 ||
-        bind(socket_, reinterpret_cast<const sockaddr*>(&any), sizeof any.sun_family) != 0) {
+    if (setsockopt(socket_.number(), SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0 ||
+        bind(socket_.number(), reinterpret_cast<const sockaddr*>(&any), sizeof any.sun_family) !=
+            0) {
       warn_("there is no Unix socket for the node (" + std::generic_category().message(errno) +
             "), so its death cannot be reported");
     }
   }
-
-  ~Witness() {
-    for (const int descriptor : {signals_, socket_}) {
-      if (descriptor >= 0) {
-        close(descriptor);
-      }
-    }
-  }
-
-  Witness(const Witness&) = delete;
-  Witness& operator=(const Witness&) = delete;
 
   /// Searches the first word in PATH. Fails with not_found, or with refused if it cannot be run.
   base::Result<void> start(const std::vector<std::string>& words) {
@@ -108,7 +99,7 @@ class Witness {
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setsigmask(&attributes, &none);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    const int error = signals_ < 0
+    const int error = !signals_
                           ? EMFILE
                           : posix_spawnp(&child_, words.front().c_str(), nullptr, &attributes,
                                          pointers_to(words).data(), pointers_to(variables).data());
@@ -132,7 +123,8 @@ class Witness {
           return WIFEXITED(status) ? WEXITSTATUS(status) : killed_exit_code + WTERMSIG(status);
         }
       }
-      std::array<pollfd, 2> sources{{{signals_, POLLIN, 0}, {socket_, POLLIN, 0}}};
+      std::array<pollfd, 2> sources{
+          {{signals_.number(), POLLIN, 0}, {socket_.number(), POLLIN, 0}}};
       const base::TimePoint now = clock.now();
       oom_.poll(child_, now);
       const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
@@ -155,7 +147,8 @@ class Witness {
     sockaddr_un address{};
     socklen_t size = sizeof address;
     constexpr std::size_t start = offsetof(sockaddr_un, sun_path) + 1;
-    return getsockname(socket_, reinterpret_cast<sockaddr*>(&address), &size) == 0 && size > start
+    return getsockname(socket_.number(), reinterpret_cast<sockaddr*>(&address), &size) == 0 &&
+                   size > start
                ? std::string{&address.sun_path[1], size - start}
                : "";
   }
@@ -170,7 +163,7 @@ class Witness {
       message.msg_iovlen = 1;
       message.msg_control = attached.data();
       message.msg_controllen = attached.size();
-      const ssize_t size = recvmsg(socket_, &message, MSG_CMSG_CLOEXEC);
+      const ssize_t size = recvmsg(socket_.number(), &message, MSG_CMSG_CLOEXEC);
       if (size < 0) {
         return;
       }
@@ -194,7 +187,7 @@ class Witness {
 
   void pass_signals_on() const {
     signalfd_siginfo signal{};
-    while (read(signals_, &signal, sizeof signal) == sizeof signal) {
+    while (read(signals_.number(), &signal, sizeof signal) == sizeof signal) {
       const auto number = static_cast<int>(signal.ssi_signo);
       // A terminal sends its keys to the child too, and a second signal would end a node at once.
       const bool has_it = signal.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT);
@@ -205,8 +198,8 @@ class Witness {
   }
 
   const Warn warn_;
-  int signals_ = -1;
-  int socket_ = -1;
+  base::Descriptor signals_;
+  base::Descriptor socket_;
   pid_t child_ = 0;
   std::map<std::string, node::control::WitnessNote> notes_;
   bool has_warned_ = false;
@@ -270,7 +263,6 @@ Checked<ExitCode> run_witnessed(const RunCommand& command, const base::Clock& cl
   }
   const auto tell = [&output](const std::string& text) {
     output.note(std::string{base::journal_prefix(base::LogLevel::warn)} + "troupe run: " + text);
-    output.flush();
   };
   Witness witness{tell};
   if (const auto started = witness.start(command.words); !started.ok()) {
