@@ -13,7 +13,7 @@ namespace troupe::cli {
 
 /// Everything outside of the program. Tests replace it. The references outlive run().
 struct World {
-  std::function<std::unique_ptr<Cluster>(const Settings&)> connect;
+  std::function<std::shared_ptr<Cluster>(const Settings&)> connect;
   /// Runs `troupe dev`, which starts programs and handles signals.
   std::function<Done(const DevCommand&, const Settings&, Output&)> dev;
   Environment environment;

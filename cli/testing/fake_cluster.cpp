@@ -141,6 +141,11 @@ clients::Answer FakeCluster::request(const Request& request) {
   return client_answer_of(answer(request));
 }
 
+std::vector<clients::Answer> FakeCluster::request_all(std::span<const Request> requests) {
+  requests_at_once_max = std::max(requests_at_once_max, requests.size());
+  return Cluster::request_all(requests);
+}
+
 base::Result<Answer> FakeCluster::answer(const Request& request) {
   if (!connection_errors.empty()) {
     const base::Error error = connection_errors.front();

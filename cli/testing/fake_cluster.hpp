@@ -25,6 +25,7 @@ class FakeCluster final : public Cluster {
   FakeCluster();
 
   clients::Answer request(const Request& request) override;
+  std::vector<clients::Answer> request_all(std::span<const Request> requests) override;
   std::shared_ptr<clients::Connection> connection() override;
   void pause(base::Duration duration) override;
 

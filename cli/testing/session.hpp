@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <map>
 #include <sstream>
 #include <string>
@@ -22,10 +21,11 @@ class Session {
     if (is_disk_full) {
       data.setstate(std::ios::badbit);
     }
-    World world{.connect = [this](const Settings& settings) -> std::unique_ptr<Cluster> {
-                  seen = settings;
-                  return std::make_unique<Lent>(cluster);
-                },
+    World world{.connect =
+                    [this](const Settings& settings) {
+                      seen = settings;
+                      return std::shared_ptr<Cluster>{&cluster, [](Cluster* /*lent*/) {}};
+                    },
                 .dev = [this](const DevCommand& command, const Settings&, Output&) -> Done {
                   dev_nodes = command.nodes;
                   return ExitCode::done;
@@ -55,19 +55,6 @@ class Session {
   int dev_nodes = 0;
   std::string out;
   std::string err;
-
- private:
-  struct Lent final : Cluster {
-    explicit Lent(FakeCluster& lent) : cluster(lent) {}
-    clients::Answer request(const Request& request) override { return cluster.request(request); }
-    std::vector<clients::Answer> request_all(std::span<const Request> requests) override {
-      cluster.requests_at_once_max = std::max(cluster.requests_at_once_max, requests.size());
-      return cluster.request_all(requests);
-    }
-    std::shared_ptr<clients::Connection> connection() override { return cluster.connection(); }
-    void pause(base::Duration duration) override { cluster.pause(duration); }
-    FakeCluster& cluster;
-  };
 };
 
 }  // namespace troupe::cli::testing
