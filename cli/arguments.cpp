@@ -146,8 +146,7 @@ class Parser {
         given_.server = open->check_lname("server") ? word : given_.server;
         open = nullptr;
       } else if (word.starts_with('-') && word.size() > 1) {
-        open = option_named(*app, word);
-        open = open != nullptr && open->get_items_expected_max() > 0 ? open : nullptr;
+        open = option_with_value(*app, word);
       } else if (app == &app_ && word == "help" && !is_help) {
         is_help = true;
       } else if (const auto* sub = places.empty() ? subcommand(*app, word) : nullptr) {
@@ -811,11 +810,12 @@ class Parser {
     return found.empty() ? nullptr : found.front();
   }
 
-  /// Finds an option of this command, or a global one.
-  [[nodiscard]] const CLI::Option* option_named(const CLI::App& app,
-                                                const std::string& name) const {
+  /// Finds an option of this command, or a global one. Null for a flag that takes no value.
+  [[nodiscard]] const CLI::Option* option_with_value(const CLI::App& app,
+                                                     const std::string& name) const {
     const CLI::Option* own = app.get_option_no_throw(name);
-    return own != nullptr ? own : app_.get_option_no_throw(name);
+    const CLI::Option* found = own != nullptr ? own : app_.get_option_no_throw(name);
+    return found != nullptr && found->get_items_expected_max() > 0 ? found : nullptr;
   }
 
   void choose_options(const CLI::App& app, CompleteCommand& command) const {
@@ -883,11 +883,9 @@ class Parser {
   }
 
   /// The first word that is neither a global option nor its value.
-  static std::string first_word(const std::vector<std::string>& words) {
-    static const std::vector<std::string> with_value{"-s",        "--server", "--cluster", "--keys",
-                                                     "--timeout", "-o",       "--output"};
+  [[nodiscard]] std::string first_word(const std::vector<std::string>& words) const {
     for (std::size_t i = 0; i < words.size(); ++i) {
-      if (std::find(with_value.begin(), with_value.end(), words[i]) != with_value.end()) {
+      if (words[i].starts_with('-') && option_with_value(app_, words[i]) != nullptr) {
         ++i;
       } else if (!words[i].starts_with('-')) {
         return words[i];
