@@ -18,32 +18,9 @@ namespace clients {
 
 /// What a client makes of a message's Reply.
 template <class Reply>
-struct ReplyReader {
-  using Value = Reply;
-  static actors::AskResult<Reply> read(const std::shared_ptr<Connection>& /*unused*/,
-                                       const std::stop_token& /*unused*/, Answer&& answer) {
-    if constexpr (std::is_void_v<Reply>) {
-      if (const auto outcome = answer.receipt; outcome && outcome != base::Outcome::accepted) {
-        return actors::AskError{
-            actors::AskError::Kind::not_run, *outcome,
-            outcome == base::Outcome::no_such_actor
-                ? "no actor has this name: check its spelling, and that a node hosts it"
-                : "the message was not accepted"};
-      }
-      return {};
-    } else {
-      return read_value<Reply>(answer.body);
-    }
-  }
-};
+struct ValueOfReply : std::type_identity<Reply> {};
 template <class T>
-struct ReplyReader<actors::Stream<T>> {
-  using Value = ClientStream<T>;
-  static actors::AskResult<Value> read(const std::shared_ptr<Connection>& connection,
-                                       const std::stop_token& stop, Answer&& answer) {
-    return Value{std::make_unique<StreamLink>(connection, std::move(answer.body), stop)};
-  }
-};
+struct ValueOfReply<actors::Stream<T>> : std::type_identity<ClientStream<T>> {};
 
 }  // namespace clients
 
@@ -53,9 +30,11 @@ struct ReplyReader<actors::Stream<T>> {
 /// Move-only; not thread-safe. Destroying it does not take the request back.
 template <class Reply>
 class [[nodiscard]] ClientAsk {
+  using Value = typename clients::ValueOfReply<Reply>::type;
+
  public:
   /// For a Stream<T> its value is a ClientStream<T>.
-  using Result = actors::AskResult<typename clients::ReplyReader<Reply>::Value>;
+  using Result = actors::AskResult<Value>;
 
   ClientAsk(std::shared_ptr<clients::Connection> connection, clients::Request&& request)
       : connection_(std::move(connection)), call_(connection_->start(std::move(request))) {}
@@ -117,12 +96,25 @@ class [[nodiscard]] ClientAsk {
     }
     return std::move(call_);
   }
-  static Result result_of(const std::shared_ptr<clients::Connection>& connection,
-                          const std::stop_token& stop, clients::Answer&& answer) {
+  static Result result_of([[maybe_unused]] const std::shared_ptr<clients::Connection>& connection,
+                          [[maybe_unused]] const std::stop_token& stop, clients::Answer&& answer) {
     if (answer.error) {
       return std::move(*answer.error);
     }
-    return clients::ReplyReader<Reply>::read(connection, stop, std::move(answer));
+    if constexpr (actors::detail::IsStream<Reply>::value) {
+      return Value{std::make_unique<clients::StreamLink>(connection, std::move(answer.body), stop)};
+    } else if constexpr (std::is_void_v<Reply>) {
+      if (const auto outcome = answer.receipt; outcome && outcome != base::Outcome::accepted) {
+        return actors::AskError{
+            actors::AskError::Kind::not_run, *outcome,
+            outcome == base::Outcome::no_such_actor
+                ? "no actor has this name: check its spelling, and that a node hosts it"
+                : "the message was not accepted"};
+      }
+      return {};
+    } else {
+      return clients::read_value<Reply>(answer.body);
+    }
   }
 
   std::shared_ptr<clients::Connection> connection_;

@@ -91,17 +91,8 @@ std::string StatePages::read(const node::control::StateRow& row,
 }
 
 int StatePages::version_of(const node::control::StateRow& row) {
-  base::WireReader in{row.fields, nullptr, actors::detail::stored_limits};
-  std::uint32_t count = 0;
-  std::string_view field;
-  for (bool ok = in.enter_map(count); ok && count > 0 && in.text(field); --count) {
-    int version = 1;
-    if (field == "$version") {
-      return base::wire_decode(in, version) ? version : 1;
-    }
-    ok = in.skip();
-  }
-  return 1;
+  base::Bytes fields = row.fields;
+  return base::from_wire<int>(actors::take_field(fields, "$version")).value_or(1);
 }
 
 }  // namespace troupe::clients
