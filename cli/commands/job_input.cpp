@@ -44,9 +44,7 @@ Checked<base::CompactValue> encode_job(const Receiver& pool, const Checked<Value
                    "a message has fields with names", R"(write it like {"number": 7})"};
   }
   auto body = encode_for(pool, *payload, "correct it");
-  if (!body.ok()) {
-    return body;
-  }
+  TROUPE_RETURN_IF_ERROR(body);
   if (body->bytes.size() > control::batch_value_bytes_max) {
     return Problem{ExitCode::payload, "the message is too large", "a message has at most 16 MiB",
                    pass_a_path};
@@ -109,9 +107,7 @@ Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
     };
     auto checked = read_jobs(input, terms, pool, {check});
     bar.clear();
-    if (!checked.ok()) {
-      return checked;
-    }
+    TROUPE_RETURN_IF_ERROR(checked);
     bar.expect(std::exchange(count, 0));
     terms.note = terms.note_loss = {};
     input.clear();

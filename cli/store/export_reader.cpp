@@ -166,9 +166,7 @@ class ExportReader {
         if (line->is_endless) {
           throw BadLine{"a line has at most 128 MiB; check whether this file is an export"};
         }
-        if (auto read = read_text(line->text); !read) {
-          return read.error();
-        }
+        TROUPE_RETURN_IF_ERROR(read_text(line->text));
       }
       if (lines.bad() || !has_begun_) {
         ++line_number_;
@@ -185,9 +183,7 @@ class ExportReader {
     const auto now = clock.wall_now().time_since_epoch() / std::chrono::microseconds{1};
     const base::Bytes names =
         first_snapshot(records_, std::max(epoch_, static_cast<std::uint64_t>(now)));
-    if (auto finished = builder_.finish(names); !finished) {
-      return finished.error();
-    }
+    TROUPE_RETURN_IF_ERROR(builder_.finish(names));
     return counts_;
   }
 

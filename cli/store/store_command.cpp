@@ -123,9 +123,7 @@ class ExportFile {
     if (draft_.empty()) {
       return {};
     }
-    if (auto synced = store::sync_path(draft_); !synced) {
-      return synced;
-    }
+    TROUPE_RETURN_IF_ERROR(store::sync_path(draft_));
     if (std::rename(draft_.c_str(), path_.c_str()) != 0) {
       return store::system_error(path_);
     }
@@ -268,9 +266,7 @@ class StoreRun {
           "an old backup");
     }
     const auto counts = read_store({});
-    if (!counts) {
-      return counts.error();
-    }
+    TROUPE_RETURN_IF_ERROR(counts);
     report(damages_ == 0 ? "no damage in" : "could read", *counts);
     if (release && damages_ == 0) {
       output_.note("nothing in it keeps you from going back to " + *release);
@@ -289,9 +285,7 @@ class StoreRun {
         throw ExportEnded{unwritable(store::system_error(command_.file))};
       }
     });
-    if (!counts) {
-      return counts.error();
-    }
+    TROUPE_RETURN_IF_ERROR(counts);
     if (const auto finished = has_file() ? file.finish() : base::Result<void>{}; !finished) {
       return unwritable(finished.error());
     }
@@ -399,13 +393,9 @@ class StoreRun {
 Done run_store(const StoreCommand& command, const Settings& settings, const World& world,
                Output& output) {
   const auto of_nodes = find_node_settings(command, settings, world);
-  if (!of_nodes) {
-    return of_nodes.error();
-  }
+  TROUPE_RETURN_IF_ERROR(of_nodes);
   auto location = find_location(command, *of_nodes);
-  if (!location) {
-    return location.error();
-  }
+  TROUPE_RETURN_IF_ERROR(location);
   location->is_cluster_given = !of_nodes->cluster.empty();
   StoreRun run{command, std::move(location).value(), world, output};
   switch (command.what) {

@@ -119,9 +119,7 @@ class Client {
         return base::Error{base::Errc::malformed, std::move(why)};
       }
       auto message = base::from_any_version<M>(body);
-      if (!message.ok()) {
-        return message.error();
-      }
+      TROUPE_RETURN_IF_ERROR(message);
       callback(std::move(*message));
       return {};
     };

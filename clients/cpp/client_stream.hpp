@@ -28,17 +28,13 @@ class ClientStream {
   [[nodiscard]] actors::AskResult<std::optional<T>> next(
       base::WaitTime timeout = base::Duration::max()) {
     const auto read = link_->next(timeout);
-    if (!read.ok()) {
-      return read.error();
-    }
+    TROUPE_RETURN_IF_ERROR(read);
     const std::optional<base::Bytes>& body = *read;
     if (!body) {
       return std::optional<T>{};
     }
     auto item = clients::read_value<T>(*body);
-    if (!item.ok()) {
-      return item.error();
-    }
+    TROUPE_RETURN_IF_ERROR(item);
     return std::optional<T>{std::in_place, std::move(*item)};
   }
 

@@ -131,9 +131,7 @@ base::Result<std::string> folder_to_check(const Config& config) {
     return base::Error{base::Errc::not_found, "no store is given, and the check asks no node"};
   }
   const auto last = read_last_store(data);
-  if (!last) {
-    return last.error();
-  }
+  TROUPE_RETURN_IF_ERROR(last);
   const std::string folder =
       last->value_or(LastStore{.folder = is_default ? data : data + "/store"}).folder;
   if (folder.empty()) {
@@ -144,9 +142,7 @@ base::Result<std::string> folder_to_check(const Config& config) {
 
 base::Result<void> visit_store(const Config& config, CheckedNames& names,
                                store::StoreVisitor& visitor) {
-  if (auto checked = store::check_store_text(config.store); !checked) {
-    return checked;
-  }
+  TROUPE_RETURN_IF_ERROR(store::check_store_text(config.store));
   if (store::is_database_url(config.store)) {
     const auto warn = [](const std::string& text) { std::cerr << "warning: " << text << '\n'; };
     return store::export_postgres({config.store, config.cluster}, names, visitor, warn);
