@@ -171,16 +171,13 @@ void Output::warn_once(const std::vector<std::string>& warnings) {
   }
 }
 
-void Output::problem(const Problem& problem, std::string_view place) {
+void Output::problem(const Problem& problem) {
   data_.flush();
   const auto shown = [this](const std::string& text) {
     return printable(without_secrets(text, options_.secrets));
   };
   const bool colored = options_.has_colored_notes;
   notes_ << options_.error_prefix << (colored ? red : "") << "error: " << (colored ? plain : "");
-  if (!place.empty()) {
-    notes_ << place << ": ";
-  }
   notes_ << shown(problem.what) << '\n';
   if (!problem.why.empty()) {
     notes_ << options_.error_prefix << "  why: " << shown(problem.why) << '\n';

@@ -68,9 +68,8 @@ class Output {
   void alert(std::string_view text);
   /// Prints each warning that it has not printed before, also with -q.
   void warn_once(const std::vector<std::string>& warnings);
-  /// Prints three lines: what is wrong, why, and what to do. They begin with `place`, such as "line
-  /// 3".
-  void problem(const Problem& problem, std::string_view place = {});
+  /// Prints three lines: what is wrong, why, and what to do.
+  void problem(const Problem& problem);
   /// Prints a text unchanged, as a result.
   void text(std::string_view text);
   /// Prints a text and a line end, as a result. A terminal gets no control characters.

@@ -33,6 +33,12 @@ using FailureKind = Failure::Kind;
 /// Replaces the advice of a problem that has this code, unless `todo` is empty.
 [[nodiscard]] Problem with_advice(Problem problem, ExitCode code, std::string todo);
 
+/// Begins the text with a place such as "line 3".
+[[nodiscard]] inline Problem at_place(const std::string& place, Problem problem) {
+  problem.what.insert(0, place + ": ");
+  return problem;
+}
+
 /// For the value of an option such as "--since".
 [[nodiscard]] Problem wrong_value(std::string_view option, std::string why, std::string todo);
 

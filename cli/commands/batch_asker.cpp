@@ -40,9 +40,9 @@ Problem problem_of_batch_refusal(const Failure& failure, const BatchAsker::Subje
 
 }  // namespace
 
-std::optional<Problem> BatchAsker::problem_of_id(const std::string& id) {
+Checked<void> BatchAsker::check_id(const std::string& id) {
   if (!id.empty() && id.size() <= control::batch_id_bytes_max && !id.ends_with('/')) {
-    return std::nullopt;
+    return {};
   }
   return Problem{ExitCode::usage, "no batch can have the id '" + base::abridged(id, 40) + "'",
                  fmt::format("an id has 1 to {} bytes, and does not end with a slash",

@@ -32,8 +32,8 @@ class BatchAsker {
              const Subject& subject = batch)
       : id_(std::move(id)), context_(context), subject_(subject), is_reached_(is_reached) {}
 
-  /// Empty if a batch can have this id.
-  [[nodiscard]] static std::optional<Problem> problem_of_id(const std::string& id);
+  /// Fails with usage if no batch can have this id.
+  [[nodiscard]] static Checked<void> check_id(const std::string& id);
 
   template <class Message>
   [[nodiscard]] Checked<typename Message::Reply> ask(const Message& message) {

@@ -187,9 +187,7 @@ ListedBatches list_batches(const control::WorkFilter& filter, const Asking& aski
 }
 
 Checked<control::BatchStatus> ask_batch_status(BatchAsker& batch) {
-  if (auto problem = BatchAsker::problem_of_id(batch.id())) {
-    return std::move(*problem);
-  }
+  TROUPE_RETURN_IF_ERROR(BatchAsker::check_id(batch.id()));
   return batch.ask(control::ShowBatch{});
 }
 

@@ -69,9 +69,7 @@ Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Rece
     }
     auto body = encode_job(pool, *line);
     if (!body.ok()) {
-      Problem problem = body.error();
-      problem.what = lines.place() + ": " + problem.what;
-      return problem;
+      return at_place(lines.place(), body.error());
     }
     TROUPE_RETURN_IF_ERROR(taker.add(std::move(*body)));
   }
@@ -174,9 +172,8 @@ Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command) {
                        "from now, use --delay");
   }
   for (const std::string& id : plan.after) {
-    if (auto problem = BatchAsker::problem_of_id(id)) {
-      problem->what.insert(0, "--after: ");
-      return std::move(*problem);
+    if (const auto checked = BatchAsker::check_id(id); !checked.ok()) {
+      return at_place("--after", checked.error());
     }
   }
   return control::PlanBatch{command.pool, command.message, std::move(plan), std::move(part)};

@@ -370,7 +370,7 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
       if (done.ok()) {
         ++delivered;
       } else {
-        context.output.problem(done.error(), line.place);
+        context.output.problem(at_place(line.place, done.error()));
         failed = done.error().code;
         is_in_doubt = is_in_doubt || failed == ExitCode::in_doubt;
       }

@@ -106,9 +106,7 @@ bool note_past_start(const control::BatchPlan& plan, const Context& context) {
 Done run_command(const SubmitCommand& command, Context& context) {
   TROUPE_RETURN_IF_ERROR(check_job_input(command, "troupe work submit"));
   const std::string id = command.id.value_or(new_batch_id(context.clock));
-  if (auto problem = BatchAsker::problem_of_id(id)) {
-    return std::move(*problem);
-  }
+  TROUPE_RETURN_IF_ERROR(BatchAsker::check_id(id));
   auto terms = terms_of_batch(command);
   const auto pool = terms.ok() ? find_pool(command, context) : terms.error();
   TROUPE_RETURN_IF_ERROR(pool);

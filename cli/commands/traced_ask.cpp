@@ -81,7 +81,7 @@ void print_trace(const std::string& trace, Context& context) {
     context.output.for_notes().report(trace_report(trace, *spans));
     report_unanswered(spans->unanswered, context.output);
   } else {
-    context.output.problem(spans.error(), "the trace");
+    context.output.problem(at_place("the trace", spans.error()));
   }
 }
 

@@ -142,9 +142,7 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
       value = Value{std::string{name}};  // encode_payload() knows the names
     }
     if (!value.ok()) {
-      Problem problem = value.error();
-      problem.what = column.field + ": " + problem.what;
-      return problem;
+      return at_place(column.field, value.error());
     }
     payload.emplace_back(column.field, std::move(*value));
   }
