@@ -163,11 +163,9 @@ void Output::alert(std::string_view text) {
   }
 }
 
-void Output::warn_once(const std::vector<std::string>& warnings) {
-  for (const std::string& warning : warnings) {
-    if (std::ranges::count(warned_, warning) == 0) {
-      notes_ << "warning: " << printable(warned_.emplace_back(warning)) << '\n' << std::flush;
-    }
+void Output::warn_once(const std::string& warning) {
+  if (!std::ranges::contains(warned_, warning)) {
+    alert("warning: " + warned_.emplace_back(warning));
   }
 }
 

@@ -66,8 +66,8 @@ class Output {
   void note(std::string_view text);
   /// As note(), but also with -q: something is lost or left out, or was probably not meant.
   void alert(std::string_view text);
-  /// Prints each warning that it has not printed before, also with -q.
-  void warn_once(const std::vector<std::string>& warnings);
+  /// Prints a warning unless it has printed it before, also with -q.
+  void warn_once(const std::string& warning);
   /// Prints three lines: what is wrong, why, and what to do.
   void problem(const Problem& problem);
   /// Prints a text unchanged, as a result.

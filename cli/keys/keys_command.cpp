@@ -124,7 +124,7 @@ Done rotate_cluster_key(const KeysCommand& command, const KeyFolder& folder,
                    "in another order, nodes would refuse each other", "run: " + command_for(due)};
   }
   if (step == "finish") {
-    output.warn_once({"this cuts off each node that has not restarted since the step 'switch'"});
+    output.warn_once("this cuts off each node that has not restarted since the step 'switch'");
   }
   const base::Result<void> taken =
       step == "prepare" || !rotation
@@ -308,7 +308,7 @@ class KeyEditor {
   }
 
   /// Also with -q, and before the change.
-  void warn(const std::string& text) { output_.warn_once({text}); }
+  void warn(const std::string& text) { output_.warn_once(text); }
 
   /// The command sees no node, so it cannot tell whether one runs with the key.
   void warn_of_cut(const AllowedKey& removed) {
@@ -420,7 +420,7 @@ Done list(const std::vector<AllowedKey>& keys, Output& output) {
   for (const AllowedKey& key : keys) {
     const std::string name = shown_name(key);
     if (!seen.insert(key.key).second) {
-      output.warn_once({"the key of '" + name + "' has several lines, and only the first counts"});
+      output.warn_once("the key of '" + name + "' has several lines, and only the first counts");
     }
     const std::string role{to_string(key.role)};
     report.rows.push_back({name, role, key.key, fmt::format("{}", fmt::join(key.patterns, ","))});

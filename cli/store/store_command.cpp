@@ -336,7 +336,7 @@ class StoreRun {
               ? store::export_folder(location_.folder, writer.names(), writer,
                                      command_.skips_damaged)
               : store::export_postgres({location_.url, location_.cluster}, writer.names(), writer,
-                                       [this](const auto& text) { output_.warn_once({text}); });
+                                       [this](const auto& text) { output_.warn_once(text); });
       progress_.clear();
       if (!read) {
         return problem_of_store("the store cannot be read", read.error());
