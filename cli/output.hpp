@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cli/payload/json.hpp"
@@ -32,6 +33,16 @@ struct Report {
   Value value;                                 ///< for json, jsonl and yaml
   std::vector<std::string> remarks{};          ///< below the table
 };
+
+/// Makes the report a table of facts about one thing. Returns what adds a fact, unless it is empty.
+[[nodiscard]] inline auto begin_facts(Report& report) {
+  report.columns = {{"ABOUT"}, {"KNOWN"}};
+  return [&report](const char* about, std::string known) {
+    if (!known.empty()) {
+      report.rows.push_back({about, std::move(known)});
+    }
+  };
+}
 
 /// Writes control characters and bytes that are not UTF-8 like \x0a.
 [[nodiscard]] std::string name_text(std::string_view name);

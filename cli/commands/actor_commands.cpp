@@ -41,10 +41,7 @@ Report why_report(const control::WhyReply& why) {
   const control::NameRow& where = why.where;
   Report report;
   report.headline = fmt::format("{} is {}: {}", where.name, why_state_text(why.state), why.verdict);
-  report.columns = {{"ABOUT"}, {"KNOWN"}};
-  const auto add = [&](const char* about, std::string known) {
-    report.rows.push_back({about, std::move(known)});
-  };
+  const auto add = begin_facts(report);
   add(where.state == "ended" ? "last holder" : "holder", holder_text(where));
   if (!why.type.empty()) {
     add("class", why.type);
@@ -64,7 +61,7 @@ Report why_report(const control::WhyReply& why) {
   }
   if (const auto& work = why.work) {
     add("jobs", (why.unknown.empty() ? "" : "at least ") + job_counts_text(*work));
-    if (work->causes.empty() && !work->health.empty()) {
+    if (work->causes.empty()) {
       add("health", work->health);
     }
     for (const control::HealthCause& cause : work->causes) {

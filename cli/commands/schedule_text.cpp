@@ -127,12 +127,7 @@ Report schedule_details_report(const control::ScheduleStatus& schedule,
   report.headline = fmt::format("the schedule {} is {}; {}", name_text(schedule.name),
                                 schedule.is_paused ? "paused" : "active",
                                 last_run.empty() ? "it has not run yet" : last_run);
-  report.columns = {{"ABOUT"}, {"KNOWN"}};
-  const auto add = [&](const char* about, std::string known) {
-    if (!known.empty()) {
-      report.rows.push_back({about, std::move(known)});
-    }
-  };
+  const auto add = begin_facts(report);
   add("cron", fmt::format("{} ({})", schedule.cron, schedule.zone));
   add("next", schedule.next_time ? coming_moment_text(*schedule.next_time, now) : "");
   add("pool", name_text(schedule.to));

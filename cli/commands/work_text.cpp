@@ -395,12 +395,7 @@ Report work_details_report(const control::WorkDetails& details, base::WallTime n
   const bool is_reminder = row.kind == "reminder";
   Report report;
   report.headline = work_headline(details);
-  report.columns = {{"ABOUT"}, {"KNOWN"}};
-  const auto add = [&](const char* about, std::string known) {
-    if (!known.empty()) {
-      report.rows.push_back({about, std::move(known)});
-    }
-  };
+  const auto add = begin_facts(report);
   add("sender", name_text(row.sender));
   add("receiver", is_reminder ? "" : name_text(row.receiver));
   add("message", work_message_text(details));
