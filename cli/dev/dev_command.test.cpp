@@ -70,7 +70,7 @@ class Dev : public ::testing::Test {
 
   struct Lent final : Cluster {
     Lent(FakeCluster& lent, std::function<void()> asked) : cluster(lent), on_status(asked) {}
-    base::Result<Answer> request(const Request& request) override {
+    clients::Answer request(const Request& request) override {
       if (request.type == base::fnv1a("Status") && on_status) {
         on_status();
       }
