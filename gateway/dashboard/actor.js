@@ -10,7 +10,6 @@ import { eventTable } from "./problems.js";
 import { searchScreen } from "./search.js";
 import { ancestors, chainOfWaits, supervisionTree } from "./tree.js";
 import { runningCard } from "./work.js";
-/** @import { Child } from "./dom.js" */
 /** @import { WhyReply } from "./protocol.js" */
 
 const STATE_TIMEOUT_S = 2; // a stalled store must not hold up the rest of the screen
@@ -18,18 +17,14 @@ const STATE_TIMEOUT_S = 2; // a stalled store must not hold up the rest of the s
 /** @param {WhyReply} why */
 function verdict(why) {
   const { where, last_end: end, mailbox_messages: mailbox, mailbox_messages_max: room } = why;
-  /** @type {[string, Child][]} */
-  const all = [
+  return h("div", { class: "padded stack" }, h("p", {}, badge(why.state), ` ${why.verdict}`), facts([
     ["Kind", kindLink(where.kind)],
     ["Class", why.type],
     ["Node", where.node],
     ["Mailbox", mailbox >= 0 && count(mailbox) + (room > 0 ? ` of ${count(room)}` : "")],
     ["Store", why.store_problem],
     ["Last end", end && `${words(end.reason)}, ${duration(end.ago_ms)} ago. ${end.text}`],
-  ];
-  return h("div", { class: "padded stack" },
-    h("p", {}, badge(why.state), ` ${why.verdict}`),
-    facts(all));
+  ]));
 }
 
 /** The work that others have for this actor. @param {WhyReply} why @param {string} name */

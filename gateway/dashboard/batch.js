@@ -1,10 +1,10 @@
 // The screen of one batch.
 import { gapsOf, isReceiver } from "./backlog.js";
 import { incomplete } from "./backlog_parts.js";
-import { awaitedCard, isHeld, startFacts, waitOf, waitText } from "./batch_start.js";
+import { awaitedCard, isHeld, timeText, waitOf, waitText } from "./batch_start.js";
 import { scheduleOfBatch } from "./client_schedules.js";
 import { h } from "./dom.js";
-import { clock, command, count } from "./format.js";
+import { clock, command, count, plural } from "./format.js";
 import { control, Failure, mayOperate, orFailure } from "./gateway.js";
 import { list, Listing } from "./listing.js";
 import { actorLink, address, banner, buttons, card, facts, jobLink, note } from "./parts.js";
@@ -32,7 +32,7 @@ async function loadBatch(id) {
 
 /** @param {BatchStatus} batch @param {number} running @param {boolean} isPoolPaused */
 function nowCard(batch, running, isPoolPaused) {
-  const { size, replied, failed, progress_done: done, progress_total: total } = batch;
+  const { size, replied, failed, start, progress_done: done, progress_total: total } = batch;
   /** @type {[string, number, string][]} */
   const figures = [
     ["succeeded", replied, "good"], ["failed", failedJobs(batch), "bad"], ["cancelled", failed - failedJobs(batch), "warn"],
@@ -57,21 +57,13 @@ function nowCard(batch, running, isPoolPaused) {
       ["Progress of the running jobs", total > 0 && `${count(done)} of ${count(total)}`],
       ["Created", clock(Date.parse(batch.created))],
       ["First job", waitOf(batch) && size > 0 && jobLink(`${batch.id}/0`)],
-      ...startFacts(batch),
+      ["Started", start?.state === "started" && start.time && clock(Date.parse(start.time))],
+      ["Jobs must begin by", start?.deadline && timeText(start.deadline)],
+      ["At a time", start && start.running_max > 0 && `at most ${plural(start.running_max, "job")}`],
       ["Schedule", scheduleOfBatch(batch.id)],
       ["Expires", batch.expires && clock(Date.parse(batch.expires))],
     ])),
   buttons(batchButtons(batch)));
-}
-
-/** @param {BatchStatus} batch @param {Replies["ListWork"]["failures"]} open */
-function failureCards({ id, failures }, open) {
-  const options = { batch: id };
-  return failures.length + open.length > 0 ? [
-    failures.length > 0 && card("Failures of ended jobs", endedFailureTable(failures, options)),
-    open.length > 0 && card("Failures of open jobs", failureTable(open, "", options)),
-    card("Failures by node", nodeTable([...failures, ...open], options)),
-  ] : [];
 }
 
 /** @param {string} title @param {ReturnType<typeof endedListing>} listing @param {Record<string, string>} options */
@@ -116,6 +108,7 @@ export function batchScreen({ id = "" }) {
       if (!batch) return [banner("quiet", "There is no such batch. It may have expired.")];
       const hasOpen = openJobs(batch) > 0;
       const work = hasOpen ? open.value : undefined;
+      const [failures, openFailures] = [batch.failures, work?.failures ?? []];
       const rules = work?.rules.filter((rule) => isReceiver(batch.to, rule.pool)) ?? [];
       const running = isLive ? batch.running : work?.receivers[0]?.running ?? 0;
       return [
@@ -123,7 +116,9 @@ export function batchScreen({ id = "" }) {
         ...ruleBanners(rules),
         nowCard(batch, running, rules.some((rule) => rule.paused_since)),
         awaitedCard(batch),
-        ...failureCards(batch, work?.failures ?? []),
+        failures.length > 0 && card("Failures of ended jobs", endedFailureTable(failures, { batch: id })),
+        openFailures.length > 0 && card("Failures of open jobs", failureTable(openFailures, "", { batch: id })),
+        failures.length + openFailures.length > 0 && card("Failures by node", nodeTable([...failures, ...openFailures], { batch: id })),
         failedJobs(batch) > 0 && endedCard("Failed jobs", failed, { batch: id, state: "failed" }),
         // The jobs of a batch that has not started have no rows, and "Now" says all about them.
         hasOpen && !waitOf(batch) && openCard(open, id),

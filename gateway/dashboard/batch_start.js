@@ -1,6 +1,6 @@
 // What a batch waits for before it starts: its time, or other batches.
 import { h } from "./dom.js";
-import { clock, count, duration, plural } from "./format.js";
+import { clock, count, duration } from "./format.js";
 import { badge, batchLink, card, note, table } from "./parts.js";
 /** @import { Child } from "./dom.js" */
 /** @import { AwaitedBatch, BatchStatus } from "./protocol.js" */
@@ -59,10 +59,3 @@ export function awaitedCard(batch) {
       note(`And ${count(start.awaited_count - start.awaited.length)} more. Those that need a person come first.`),
   ]);
 }
-
-/** @param {BatchStatus} batch @returns {[string, Child][]} */
-export const startFacts = ({ start }) => (start ? [
-  ["Started", start.state === "started" && start.time && clock(Date.parse(start.time))],
-  ["Jobs must begin by", start.deadline && timeText(start.deadline)],
-  ["At a time", start.running_max > 0 && `at most ${plural(start.running_max, "job")}`],
-] : []);

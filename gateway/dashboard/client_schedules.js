@@ -55,7 +55,7 @@ const stateOf = ({ is_paused: isPaused, trouble, runs }) => (isPaused ? "paused"
 const nextMs = ({ next_time: next }) => (next ? Date.parse(next) : Number.MAX_SAFE_INTEGER);
 
 /** @param {string} name */
-const scheduleLink = (name) => h("a", { class: "name", href: address("schedule", { name }) }, name);
+export const scheduleLink = (name) => h("a", { class: "name", href: address("schedule", { name }) }, name);
 
 /** Nothing, unless the id is that of a schedule's batch. @param {string} id */
 export function scheduleOfBatch(id) {

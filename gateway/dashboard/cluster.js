@@ -6,21 +6,12 @@ import { actionButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { command, count, duration } from "./format.js";
 import { control, Failure, orFailure, role } from "./gateway.js";
-import { historyChart } from "./history_chart.js";
+import { historyCharts } from "./history_chart.js";
 import { address, badge, card, note, table } from "./parts.js";
 import { supervisionTree } from "./tree.js";
 import { latelyCard, latelyListing } from "./work_ended.js";
 import { scheduleCard, scheduleListing } from "./work_schedules.js";
-/** @import { HistoryPoint, Replies, StatusReply } from "./protocol.js" */
-
-/** @param {HistoryPoint[]} points */
-function charts(points) {
-  return h("div", { class: "charts" },
-    historyChart("Messages a second", points, "messages_per_second", "accent"),
-    historyChart("Failures a second", points, "failures_per_second", "bad"),
-    historyChart("Dead letters a second", points, "lost_per_second", "warn"),
-    historyChart("Commit time", points, "commit_ms", "accent"));
-}
+/** @import { Replies, StatusReply } from "./protocol.js" */
 
 /** @param {string} node */
 const removeButton = (node) => actionButton("Remove", node, async (dialog) => {
@@ -72,7 +63,7 @@ export function clusterScreen() {
         failures.refresh(), schedules.refresh(), clientSchedules.refresh(),
       ]);
       return [
-        history instanceof Failure ? card("History", note(history.message)) : charts(history.points),
+        history instanceof Failure ? card("History", note(history.message)) : historyCharts(history.points),
         latelyCard(failures),
         clientScheduleCard(clientSchedules, { onlyTroubled: true }),
         scheduleCard(schedules, { onlyTroubled: true }),

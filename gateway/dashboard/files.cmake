@@ -3,7 +3,7 @@ set(TROUPE_DASHBOARD_FILES)
 foreach(name index.html style.css icon.svg notices.txt main.js gateway.js dom.js format.js parts.js
         history_chart.js ask_form.js tree.js cluster.js top.js problems.js actor.js search.js
         backlog.js backlog_parts.js work.js work_actions.js work_filter.js work_tables.js
-        attention.js failed_jobs.js work_overview.js
+        failed_jobs.js work_overview.js
         dialog.js work_batches.js listing.js work_ended.js work_pools.js work_schedules.js
         attempts.js batch.js job.js batch_start.js client_schedules.js)
   list(APPEND TROUPE_DASHBOARD_FILES ${name}=${CMAKE_CURRENT_LIST_DIR}/${name})

@@ -12,6 +12,10 @@ import { clock, count, duration } from "./format.js";
  */
 
 const MINUTE_MS = 60_000;
+const FIGURES = /** @type {const} */ ([
+  ["Messages a second", "messages_per_second", "accent"], ["Failures a second", "failures_per_second", "bad"],
+  ["Dead letters a second", "lost_per_second", "warn"], ["Commit time", "commit_ms", "accent"],
+]);
 /** @type {typeof Chart | undefined} */
 const Library = Reflect.get(window, "Chart");
 
@@ -115,17 +119,15 @@ export function lineChart(lines, description, figure = "") {
   });
 }
 
-/**
- * One figure of the history: its latest value, and its chart.
- * @param {string} title @param {HistoryPoint[]} points @param {keyof HistoryPoint} figure
- * @param {string} tone
- */
-export function historyChart(title, points, figure, tone) {
-  const format = formatOf(figure);
-  const values = points.map((point) => point[figure]);
-  return h("section", { class: "card padded", "aria-label": title },
-    h("h2", {}, title),
-    h("p", { class: "figure" }, format(values.at(-1) ?? -1)),
-    lineChart([{ label: "", tone, points: points.map((point) => [point.unix_ms, point[figure]]) }],
-      `The highest value in ten minutes was ${format(Math.max(0, ...values))}`, figure));
+/** Each figure of the history: its latest value, and its chart. @param {HistoryPoint[]} points */
+export function historyCharts(points) {
+  return h("div", { class: "charts" }, FIGURES.map(([title, figure, tone]) => {
+    const format = formatOf(figure);
+    const values = points.map((point) => point[figure]);
+    return h("section", { class: "card padded", "aria-label": title },
+      h("h2", {}, title),
+      h("p", { class: "figure" }, format(values.at(-1) ?? -1)),
+      lineChart([{ label: "", tone, points: points.map((point) => [point.unix_ms, point[figure]]) }],
+        `The highest value in ten minutes was ${format(Math.max(0, ...values))}`, figure));
+  }));
 }

@@ -95,34 +95,28 @@ function contentCards({ job, body, reply }) {
   ];
 }
 
-/** The last lines of a job's latest attempt. Each read fetches only what is new. */
-class OutputEnd {
-  #after = "";
-  #text = "";
-  #note = "";
-
-  /** @param {string} id */
-  async read(id) {
-    const reply = await orFailure(control("ReadOutput", { id, after: this.#after }, TIMEOUT_S));
-    if (reply instanceof Failure) {
-      this.#note = reply.message;
-      return;
-    }
-    for (const { is_first: isFirst, gap, text } of reply.parts) {
-      const all = (isFirst ? "" : this.#text + (gap && `\n[${gap}]\n`)) + text;
-      this.#text = all.slice(-OUTPUT_LENGTH_MAX).split("\n").slice(-OUTPUT_LINES_MAX - 1).join("\n");
-    }
-    this.#after = reply.next;
-    this.#note = reply.unanswered.length > 0 ? `no answer from ${reply.unanswered.join(", ")}` : reply.note;
-  }
-
-  /** @param {string} id */
-  card(id) {
-    return (this.#text || this.#note) && card("The end of its output", [
-      this.#text && h("pre", { class: "padded" }, this.#text),
-      this.#note ? note(`Nothing new: ${this.#note}.`) : note("For more: ", h("code", {}, command("work", "logs", id))),
-    ]);
-  }
+/** The last lines of a job's latest attempt. Each read fetches only what is new. @param {string} id */
+function outputEnd(id) {
+  let [after, shown, remark] = ["", "", ""];
+  return {
+    async read() {
+      const reply = await orFailure(control("ReadOutput", { id, after }, TIMEOUT_S));
+      if (reply instanceof Failure) {
+        remark = reply.message;
+        return;
+      }
+      for (const { is_first: isFirst, gap, text } of reply.parts) {
+        const all = (isFirst ? "" : shown + (gap && `\n[${gap}]\n`)) + text;
+        shown = all.slice(-OUTPUT_LENGTH_MAX).split("\n").slice(-OUTPUT_LINES_MAX - 1).join("\n");
+      }
+      after = reply.next;
+      remark = reply.unanswered.length > 0 ? `no answer from ${reply.unanswered.join(", ")}` : reply.note;
+    },
+    card: () => (shown || remark) && card("The end of its output", [
+      shown && h("pre", { class: "padded" }, shown),
+      remark ? note(`Nothing new: ${remark}.`) : note("For more: ", h("code", {}, command("work", "logs", id))),
+    ]),
+  };
 }
 
 /** The attempts have the output of a failure. @param {JobStatus | null} job */
@@ -131,19 +125,15 @@ const showsOutput = (job) => ["running", "succeeded"].includes(job?.state ?? "")
 /** @param {Record<string, string>} options @returns {import("./parts.js").Screen} */
 export function jobScreen({ id = "" }) {
   let isOutline = false;
-  const output = new OutputEnd();
+  const output = outputEnd(id);
   const listing = new Listing(async () => {
-    try {
-      isOutline ||= !mayOperate();
-      if (!isOutline) {
-        const details = await control("ShowWork", { id }, TIMEOUT_S);
-        if (showsOutput(details.job)) await output.read(id);
-        return details;
-      }
-    } catch (error) {
-      if (!(error instanceof Failure && error.status === 403)) throw error;
-      isOutline = true;
+    const details = !isOutline && mayOperate() && await orFailure(control("ShowWork", { id }, TIMEOUT_S));
+    if (details instanceof Failure && details.status !== 403) throw details;
+    if (details && !(details instanceof Failure)) {
+      if (showsOutput(details.job)) await output.read();
+      return details;
     }
+    isOutline = true;
     return control("OutlineWork", { id }, TIMEOUT_S);
   }, PAUSE_MIN_MS);
   return {
@@ -156,7 +146,7 @@ export function jobScreen({ id = "" }) {
       if (details instanceof Failure && details.code === "not_found") return [banner("quiet", details.message)];
       if (details instanceof Failure) throw details;
       const contents = isOutline ? [card("Message", note(HIDDEN))] : contentCards(details);
-      return [nowCard(details), showsOutput(details.job) && output.card(id),
+      return [nowCard(details), showsOutput(details.job) && output.card(),
         h("div", { class: "columns" }, historyCard(details), h("div", { class: "stack" }, contents))];
     },
   };

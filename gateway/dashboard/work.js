@@ -13,7 +13,7 @@ import { actionButtons, selectionButtons } from "./work_actions.js";
 import { batchCard, loadBatches } from "./work_batches.js";
 import { canRetry, endedFailureTable, endedGaps, endedListing, endedTable } from "./work_ended.js";
 import { commandOf, ENDS, filterForm, filterOf } from "./work_filter.js";
-import { overviewScreen } from "./work_overview.js";
+import { OverviewScreen } from "./work_overview.js";
 import { ruleBanners } from "./work_pools.js";
 import { scheduleCard, scheduleListing } from "./work_schedules.js";
 import { failureTable, runningTable, workTable } from "./work_tables.js";
@@ -135,7 +135,7 @@ function endedScreen(options, after) {
 /** @param {Record<string, string>} options @returns {import("./parts.js").Screen} */
 export function workScreen({ id = "", after = "", ...options }) {
   if (id) return jobScreen({ id });
-  if (!after && Object.keys(options).length === 0) return overviewScreen();
+  if (!after && Object.keys(options).length === 0) return new OverviewScreen();
   if (ENDS.includes(options.state)) return endedScreen(options, after);
   const filter = filterOf(options);
   const { receiver = "", ...narrower } = filter;

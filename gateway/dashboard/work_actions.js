@@ -67,15 +67,13 @@ function removedSchedules({ schedules, schedule_ids: ids }, verb) {
 const exampleText = (row) => `${row.job} ${row.message} ${row.key}`.trim() +
   (row.kind === "reminder" ? ` of ${row.sender}` : ` from ${row.sender} to ${row.receiver}`) + `, ${row.state}${row.failure && ": "}${row.failure}`;
 
-/** @param {Result} result */
-function unreached(result) {
-  const text = gapsOf(result).join(" ");
-  return text && banner("warn", h("strong", {}, "More work may match. "), text);
-}
-
-/** @param {Result} result @param {Action} action */
-function unchanged({ matched, changed }, action) {
-  return matched > changed && h("p", {}, `Matching, but ${action.unfit}: ${count(matched - changed)}.`);
+/** The work that an action has left alone, or has not reached. @param {Result} result @param {Action} action */
+function leftOver(result, action) {
+  const [unfit, gaps] = [result.matched - result.changed, gapsOf(result).join(" ")];
+  return [
+    unfit > 0 && h("p", {}, `Matching, but ${action.unfit}: ${count(unfit)}.`),
+    gaps && banner("warn", h("strong", {}, "More work may match. "), gaps),
+  ];
 }
 
 /** Counts with a dry run, asks, and acts. @param {Dialog} dialog @param {Action} action @param {WorkFilter} filter */
@@ -84,15 +82,15 @@ async function act(dialog, action, filter) {
   if (filter.ids?.length === 0) return dialog.say("Select rows first");
   const request = { filter, wait_ms: WAIT_MS, ...(action === ACTIONS.run && { runs_now: true }) };
   const plan = await control(action.message, { ...request, is_dry_run: true }, TIMEOUT_S);
-  if (plan.changed === 0) return dialog.say(`Found nothing to ${action.verb.toLowerCase()}`, [unchanged(plan, action), unreached(plan)]);
+  if (plan.changed === 0) return dialog.say(`Found nothing to ${action.verb.toLowerCase()}`, leftOver(plan, action));
   await dialog.confirm(`${action.verb} ${amount(plan)}`, "", [
     action === ACTIONS.c && removedSchedules(plan, "removes"),
-    shortList(plan.examples.map(exampleText), plan.changed, EXAMPLES_MAX), unchanged(plan, action), unreached(plan),
+    shortList(plan.examples.map(exampleText), plan.changed, EXAMPLES_MAX), ...leftOver(plan, action),
     h("p", {}, action.effect, !filter.ids && " Work that comes to match before you confirm is included."),
   ]);
   const done = await control(action.message, request, TIMEOUT_S);
   dialog.say(`${action.past} ${gapsOf(done).length > 0 ? "at least " : ""}${amount(done)}`,
-    [action === ACTIONS.c && removedSchedules(done, "has removed"), unchanged(done, action), unreached(done)]);
+    [action === ACTIONS.c && removedSchedules(done, "has removed"), ...leftOver(done, action)]);
 }
 
 /** @param {EventTarget | null} inside a card */

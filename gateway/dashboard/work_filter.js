@@ -5,58 +5,44 @@ import { command } from "./format.js";
 import { address } from "./parts.js";
 /** @import { WorkFilter } from "./protocol.js" */
 
-/** @typedef {{label: string, filter: WorkFilter, flags: string[]}} Choice */
+/** @typedef {[value: string, label: string, filter: WorkFilter, ...flags: string[]]} Choice */
 
-/** The fields of text: option, label and flag. */
-const TEXTS = [
-  ["receiver", "Receiver", "--receiver"], ["sender", "Sender", "--sender"], ["key", "Key", "--key"],
-  ["message", "Message", "--message"], ["failure", "Failure has", "--failure"], ["node", "Node", "--node"],
-  ["batch", "Batch", "--batch"],
-];
-
-/** @param {string} state @returns {[string, Choice]} */
-const stateChoice = (state) => [state, { label: state, filter: { [state]: true }, flags: [`--${state}`] }];
-/** @param {string} kind @returns {[string, Choice]} */
-const kindChoice = (kind) => [kind, { label: kind, filter: { kind }, flags: ["--kind", kind] }];
-/** @param {[string, number]} age in minutes @returns {[string, Choice]} */
-const ageChoice = ([text, minutes]) =>
-  [text, { label: text, filter: { older_ms: minutes * 60_000 }, flags: ["--older-than", text] }];
-/** @param {[string, number]} age in hours @returns {[string, Choice]} */
-const sinceChoice = ([text, hours]) =>
-  [text, { label: `${text} ago`, filter: { newer_ms: hours * 3_600_000 }, flags: ["--since", text] }];
+/** The labels of the fields of text, by their options, which are also their flags. */
+const TEXTS = Object.entries({
+  receiver: "Receiver", sender: "Sender", key: "Key", message: "Message", failure: "Failure has", node: "Node", batch: "Batch",
+});
 
 /** The choices of `state` that show ended jobs only. */
 export const ENDS = ["failed", "troubled", "ended"];
 
-/** The fields with a choice: option, label and choices. @type {[string, string, Map<string, Choice>][]} */
+/** The fields with a choice: option, label and choices. @type {[string, string, Choice[]][]} */
 const CHOICES = [
-  ["state", "State", new Map([
-    ...["waiting", "running", "failing", "overdue"].map(stateChoice),
-    ["quiet", {
-      label: "no progress", filter: { quiet_ms: QUIET_MS }, flags: ["--quiet-for", `${QUIET_MS / 1000}s`],
-    }],
-    ["failed", { label: "failed", filter: { state: "failed" }, flags: ["--failed"] }],
-    ["troubled", { label: "ended after failures", filter: { failing: true }, flags: ["--ended", "--failing"] }],
-    ["ended", { label: "ended", filter: {}, flags: ["--ended"] }],
-  ])],
-  ["kind", "Kind", new Map(["job", "delivery", "reminder"].map(kindChoice))],
-  ["older", "Older than", new Map(Object.entries({ "1m": 1, "10m": 10, "1h": 60, "24h": 1440 }).map(ageChoice))],
-  ["since", "Since", new Map(Object.entries({ "1h": 1, "12h": 12, "24h": 24, "72h": 72 }).map(sinceChoice))],
+  ["state", "State", [
+    ...["waiting", "running", "failing", "overdue"].map((state) => /** @type {Choice} */ ([state, state, { [state]: true }, `--${state}`])),
+    ["quiet", "no progress", { quiet_ms: QUIET_MS }, "--quiet-for", `${QUIET_MS / 1000}s`],
+    ["failed", "failed", { state: "failed" }, "--failed"],
+    ["troubled", "ended after failures", { failing: true }, "--ended", "--failing"],
+    ["ended", "ended", {}, "--ended"],
+  ]],
+  ["kind", "Kind", ["job", "delivery", "reminder"].map((kind) => [kind, kind, { kind }, "--kind", kind])],
+  ["older", "Older than", Object.entries({ "1m": 1, "10m": 10, "1h": 60, "24h": 1440 })
+    .map(([age, minutes]) => [age, age, { older_ms: minutes * 60_000 }, "--older-than", age])],
+  ["since", "Since", [1, 12, 24, 72].map((hours) => [`${hours}h`, `${hours}h ago`, { newer_ms: hours * 3_600_000 }, "--since", `${hours}h`])],
 ];
 
 /** @param {Record<string, string>} options */
-const chosen = (options) => CHOICES.flatMap(([name, , choices]) => choices.get(options[name]) ?? []);
+const chosen = (options) => CHOICES.flatMap(([name, , choices]) => choices.filter(([value]) => value === options[name]));
 
 /** Has only the fields that are set. @param {Record<string, string>} options @returns {WorkFilter} */
 export function filterOf(options) {
   const texts = TEXTS.filter(([name]) => options[name]).map(([name]) => ({ [name]: options[name] }));
-  return Object.assign({}, ...texts, ...chosen(options).map((choice) => choice.filter));
+  return Object.assign({}, ...texts, ...chosen(options).map(([, , filter]) => filter));
 }
 
 /** @param {Record<string, string>} options */
 export function commandOf(options) {
-  const texts = TEXTS.flatMap(([name, , flag]) => (options[name] ? [flag, options[name]] : []));
-  const flags = chosen(options).flatMap((choice) => choice.flags);
+  const texts = TEXTS.flatMap(([name]) => (options[name] ? [`--${name}`, options[name]] : []));
+  const flags = chosen(options).flatMap(([, , , ...own]) => own);
   return command("work", "ls", ...texts, ...flags.map((flag) => (flag === "--older-than" && ENDS.includes(options.state) ? "--until" : flag)));
 }
 
@@ -68,7 +54,7 @@ class FilterForm extends HTMLElement {
       h("label", {}, label, h("input", { name, autocomplete: "off", spellcheck: "false" }))),
     CHOICES.map(([name, label, choices]) => h("label", {}, label, h("select", { name },
       h("option", { value: "" }, "any"),
-      [...choices].map(([value, choice]) => h("option", { value }, choice.label))))),
+      choices.map(([value, text]) => h("option", { value }, text))))),
     h("div", { class: "buttons" }, h("button", {}, "Filter"), h("a", { href: address("work", { view: "all" }) }, "Clear")));
 
   connectedCallback() {
