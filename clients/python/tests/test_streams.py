@@ -56,7 +56,7 @@ class Streams:
         self.assertRaises(troupe.MayHaveRun, self.all_of, stream)
 
     def test_goes_on_after_a_timeout(self):
-        self.enterContext(patch.object(troupe.timeouts, "ANSWER_S", 0))
+        self.enterContext(patch.object(troupe.steps, "ANSWER_S", 0))
         stream = self.ask("Draw", {"count": 600})
         items = []
         with patch.object(Connection, "read", lambda _: []), self.assertRaises(troupe.TimedOut):

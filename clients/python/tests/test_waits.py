@@ -36,7 +36,7 @@ class Waits:
         return self.client.states("counter/scan*"), names
 
     def test_each_wait_for_a_batch_takes_a_timeout_and_can_go_on(self):
-        self.enterContext(patch.object(troupe.timeouts, "ANSWER_S", 0.01))
+        self.enterContext(patch.object(troupe.steps, "ANSWER_S", 0.01))
         with self.paused_batch() as batch:
             replies, results = batch.replies(timeout=0), batch.results(timeout=0.01)
             self.assertRaises(troupe.TimedOut, self.all_of, replies)

@@ -55,13 +55,6 @@ class AsyncCalls(CallsBase):
         runner = AsyncRunner(self._exchanges.main, caller=self._caller)
         return AsyncPages(read_by(runner.run, listener.read), after)
 
-    async def publish(
-        self, topic: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
-    ) -> None:
-        """Sends a message to a topic's subscribers. Raises Mistyped if a value does not fit."""
-        publication = protocol.publication(topic, message, fields)
-        await self._ask(protocol.REQUEST, protocol.CONTROL, "Publish", publication, timeout)
-
     @taking(BatchOrder)
     async def submit(self, order: BatchOrder) -> AsyncBatch:
         """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
@@ -98,6 +91,7 @@ class AsyncCalls(CallsBase):
 
     ask = awaited(Calls.ask)
     send = awaited(Calls.send)
+    publish = awaited(Calls.publish)
     logs = awaited(Calls.logs)
     cancel_batches = awaited(Calls.cancel_batches)
     set_schedule = awaited(Calls.set_schedule)

@@ -11,16 +11,14 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
-from troupe import protocol, steps
+from troupe import job_status, protocol, steps
 from troupe.arguments import checked_text
 from troupe.conversions import Convert
 from troupe.errors import MayHaveRun, Refused, TimedOut, TroupeError
-from troupe.job_output import read_output
 from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of, record_of
 from troupe.pages import AsyncPages, Page, Pages, read_by
 from troupe.schemas import AS_IS, Conversion, Kind
-from troupe.steps import Ask, AsyncRunner, Runner, Steps, awaited, repeated
-from troupe.timeouts import end_of, until
+from troupe.steps import Ask, AsyncRunner, Runner, Steps, awaited, end_of, repeated, until
 
 PREFIX = "system/batch/"
 ID_BYTES_MAX = 255 - len(PREFIX)
@@ -139,13 +137,10 @@ def result_of(batch_id: str, row: dict[str, Any], convert: Convert) -> BatchResu
 
 def progress_of(status: dict[str, Any]) -> BatchProgress:
     failures = tuple(map(failures_of, status["failures"]))
-    start = start_of(status["start"]) if status["start"] else None
-    return record_of(BatchProgress, status, failures=failures, start=start)
-
-
-def start_of(row: dict[str, Any]) -> BatchStart:
-    batches = tuple(record_of(AwaitedBatch, one) for one in row["awaited"])
-    return record_of(BatchStart, row, awaited=batches)
+    if start := status["start"]:
+        batches = tuple(record_of(AwaitedBatch, one) for one in start["awaited"])
+        start = record_of(BatchStart, start, awaited=batches)
+    return record_of(BatchProgress, status, failures=failures, start=start or None)
 
 
 def status_of(row: dict[str, Any]) -> BatchStatus:
@@ -395,7 +390,7 @@ class Batch(BatchReader, Iterator[BatchResult]):
 
     def logs(self, index: int = 0) -> str:
         """See `Client.logs`."""
-        return self._run(read_output(f"{self.id}/{checked_index(index)}"))
+        return self._run(job_status.read_output(f"{self.id}/{checked_index(index)}"))
 
     def retry_job(self, index: int) -> bool:
         """Gives a failed or cancelled job new attempts, or ends the backoff of a failing one.

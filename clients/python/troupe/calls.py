@@ -13,8 +13,8 @@ from troupe.arguments import DEFAULT_TIMEOUT, check_message, deadline_after
 from troupe.batches import Batch, BatchStatus
 from troupe.caller import Caller, caller_of_process
 from troupe.exchange_pool import ExchangePool
-from troupe.job_output import read_output
 from troupe.job_sources import feed
+from troupe.job_status import read_output
 from troupe.node_link import Call
 from troupe.orders import BatchOrder, ScheduleOrder, taking
 from troupe.pages import Pages, read_by
@@ -138,7 +138,7 @@ class Calls(CallsBase):
     ) -> None:
         """Sends a message to a topic's subscribers. Raises Mistyped if a value does not fit."""
         publication = protocol.publication(topic, message, fields)
-        self._ask(protocol.REQUEST, protocol.CONTROL, "Publish", publication, timeout)
+        return self._ask(protocol.REQUEST, protocol.CONTROL, "Publish", publication, timeout)
 
     @taking(BatchOrder)
     def submit(self, order: BatchOrder) -> Batch:

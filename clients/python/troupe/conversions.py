@@ -1,10 +1,14 @@
 """Converts the values that the wire writes differently from Python, by the types of a message."""
 
-from collections.abc import Callable, Collection
+import re
+from collections.abc import Callable, Collection, Set
+from datetime import date, datetime
+from functools import partial
 from typing import Any
 
-from troupe.wire_forms import unwrapped
+from troupe.wire_forms import unwrapped, wire_form
 
+DAY = re.compile(r"\d{4}-\d\d-\d\d")
 Convert = Callable[[Any], Any]
 Structs = dict[str, dict[str, str]]  # the type of each field, by struct
 
@@ -87,3 +91,34 @@ def converter(structs: Structs, wanted: str, targets: Collection[str], change: C
         return change(value) if parts_of(one)[0] in targets else value
 
     return lambda value: convert(wanted, value)
+
+
+def is_day(value: object) -> bool:
+    if isinstance(value, str):
+        return DAY.fullmatch(value) is not None
+    return isinstance(value, date) and not isinstance(value, datetime)
+
+
+def by_name(value: Any, fields: Collection[str]) -> dict[str, Any] | None:
+    """A named tuple as a dictionary, unless each of its names stands at the place of its field.
+
+    A std::pair or std::tuple has only numbers for names, so any names fit it.
+    """
+    names: tuple[str, ...] = getattr(value, "_fields", ())
+    if not names or "0" in fields or names[: len(fields)] == tuple(fields)[: len(names)]:
+        return None
+    return {name: value[place] for place, name in enumerate(names)}
+
+
+def in_wanted_form(structs: Structs, wanted: str, given: Any) -> Any:
+    """For named tuples and dates. Copies what it changes, and passes an unexpected shape."""
+    value = unwrapped(given)
+    if wanted == "time" and is_day(value):
+        return f"{value}T00:00:00Z"
+    if wanted in structs:
+        value = by_name(value, structs[wanted]) or value
+    elif wanted.startswith("list<") and isinstance(value, Set):
+        value = wire_form(value)
+    elif "<" not in wanted:
+        return given
+    return with_parts(structs, wanted, value, partial(in_wanted_form, structs))

@@ -5,9 +5,8 @@ from collections.abc import Set
 from enum import Enum
 from typing import Any
 
-from troupe.conversions import Structs, contains, parts_of
+from troupe.conversions import Structs, by_name, contains, parts_of
 from troupe.errors import Mistyped
-from troupe.loose_forms import by_name
 from troupe.wire_forms import unwrapped, wire_form
 
 Row = dict[str, Any]  # of the reply to `Describe`

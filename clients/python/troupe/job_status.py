@@ -5,7 +5,9 @@ from datetime import datetime
 from typing import Any, TypeVar
 
 from troupe import protocol
+from troupe.arguments import checked_text
 from troupe.conversions import Convert
+from troupe.steps import Ask, Steps, log, repeated
 
 Record = TypeVar("Record")
 
@@ -78,13 +80,10 @@ class JobFailures:
     nodes: dict[str, int] = field(hash=False)  # the attempts by node, the most first
 
 
-def time_or_none(text: str | None) -> datetime | None:
-    return datetime.fromisoformat(text) if text else None
-
-
 def record_of(kind: type[Record], row: dict[str, Any], *times: str, **others: Any) -> Record:
     """Fills a dataclass from a row and from `others`. `times` name the texts to be parsed."""
-    fields = row | {name: time_or_none(row[name]) for name in times} | others
+    parsed = {name: datetime.fromisoformat(row[name]) if row[name] else None for name in times}
+    fields = row | parsed | others
     return kind(**{name: fields[name] for name in vars(kind)["__dataclass_fields__"]})
 
 
@@ -116,3 +115,20 @@ def job_of(row: dict[str, Any], convert: Convert) -> JobStatus:
 
 def failures_of(row: dict[str, Any]) -> JobFailures:
     return record_of(JobFailures, row, nodes={one["node"]: one["count"] for one in row["nodes"]})
+
+
+def read_output(job_id: str) -> Steps[str]:
+    """What the processes of a job have printed. Gaps are logged."""
+    checked_text(job_id, "the id of a job is a text such as 'night/7'")
+    read = yield from repeated(Ask(protocol.CONTROL, "ReadOutput", {"id": job_id}), is_served=True)
+    gaps = [f"{node} did not answer" for node in read["unanswered"]]
+    text = ""
+    for part in read["parts"]:
+        if part["gap"]:
+            gaps.append(f"attempt {part['attempt']}: {part['gap']}")
+        if (part["is_first"] or part["gap"]) and text and not text.endswith("\n"):
+            text += "\n"
+        text += part["text"]
+    if gaps:
+        log.warning("the output of the job %r is incomplete: %s", job_id, "; ".join(gaps))
+    return text

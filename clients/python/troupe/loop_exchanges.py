@@ -9,13 +9,13 @@ from typing import Any, NamedTuple
 
 from troupe import protocol
 from troupe.async_exchange import AsyncExchange
-from troupe.async_streams import AsyncStreamReader
 from troupe.caller import never
 from troupe.errors import IntegerTooLarge, MayHaveRun, Mistyped, NotConnected, NotRun, TroupeError
 from troupe.node_link import Call, Request
 from troupe.open_exchanges import OpenExchanges
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
+from troupe.streams import AsyncStreamReader
 
 
 class Held(NamedTuple):

@@ -8,8 +8,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from troupe.conversions import unchanged
 from troupe.errors import Refused, TroupeError
-from troupe.steps import Steps
-from troupe.timeouts import end_of, until
+from troupe.steps import Steps, end_of, until
 
 T = TypeVar("T")
 R = TypeVar("R")

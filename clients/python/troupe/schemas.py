@@ -6,12 +6,11 @@ import time
 from collections.abc import Callable, Collection, Set
 from typing import Any, NamedTuple
 
-from troupe import protocol
-from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
+from troupe import conversions, protocol
+from troupe.conversions import Convert, by_name, in_wanted_form, is_day, unchanged
 from troupe.enumerators import Enumerators
 from troupe.errors import Mistyped
 from troupe.job_check import CLASSES, FORMS, PLAIN, RANGES, JobCheck
-from troupe.loose_forms import by_name, in_wanted_form, is_day
 from troupe.repeats import is_never_safe, safety_of
 from troupe.wire_forms import check_zone, unwrapped
 
@@ -71,7 +70,7 @@ class Kind:
             row = self._messages[message]
             self._conversions[message] = Conversion(
                 self._to_wire(message),
-                with_floats(self._structs, row.get("reply", "")),
+                conversions.with_floats(self._structs, row.get("reply", "")),
                 safety_of(row, list(self._structs.get(message, ()))),
                 self._is_stream(row.get("reply", "")),
             )
@@ -95,7 +94,7 @@ class Kind:
         )
 
     def _to_wire(self, message: str) -> Convert:
-        convert = with_text_keys(self._structs, message)
+        convert = conversions.with_text_keys(self._structs, message)
         if self._enums.are_in(message):
             return lambda fields: convert(self._enums.numbered(message, fields))
         return convert

@@ -9,17 +9,21 @@ import logging
 import math
 import time
 from collections.abc import Callable, Coroutine, Generator
+from datetime import timedelta
 from enum import Enum, auto
 from typing import Any, Concatenate, NamedTuple, ParamSpec, TypeVar
 
 from troupe.caller import Caller, JobStopped, never
-from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
+from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused, TimedOut, TroupeError
+from troupe.jobs import seconds_of
 
 REQUEST_S = 30
 PATIENCE_S = 60  # for a cluster that does not answer, as while it restarts
 DOUBT_S = 60  # for an error that is repeated briefly
 RETRY_S = 0.2
 START_S = 5  # for the connection of a Start, whose request can be sent again
+ANSWER_S = 0.2  # even a timeout of 0 lets the node say what it has
+EARLY_S = 0.05  # a node may end a request so long before its deadline, by its own clock
 QUIET_S = 10  # of trouble, before the log tells of it
 REMINDER_S = 60
 
@@ -150,6 +154,40 @@ def repeated(
             if may_have_run:
                 raise MayHaveRun(str(stopped)) from stopped
             raise
+
+
+def end_of(timeout: float | timedelta | None) -> float:
+    if timeout is None:
+        return math.inf
+    return time.monotonic() + max(seconds_of(timeout, "timeout"), ANSWER_S)
+
+
+def until(end: float, steps: Steps[T]) -> Steps[T]:
+    """Raises TimedOut at `end`. The steps must only read, because they are broken off."""
+    if end == math.inf:
+        return (yield from steps)
+    reply: Any = None
+    why = ""
+    while True:
+        try:
+            step = steps.throw(reply) if isinstance(reply, TroupeError) else steps.send(reply)
+        except StopIteration as over:
+            result: T = over.value
+            return result
+        if (left := end - time.monotonic()) <= 0:
+            break
+        if isinstance(step, Ask):
+            step = Within(step, REQUEST_S)
+        if isinstance(step, (Within, Pause)):
+            step = step._replace(seconds=min(step.seconds, left))
+        try:
+            reply = yield step
+        except TroupeError as error:
+            reply, why = error, f": {error}" if isinstance(error, NotConnected) else ""
+            if not isinstance(error, Refused) and (left := end - time.monotonic()) < EARLY_S:
+                yield Pause(max(left, 0))  # the steps would take this error for an outage
+                break
+    raise TimedOut(f"no result came in time{why}")
 
 
 def at_most(seconds: float, patience: float | None) -> float:

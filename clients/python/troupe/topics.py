@@ -43,10 +43,6 @@ def items_of(reply: dict[str, Any]) -> Iterator[Published | Missed]:
             yield Published(heard["message"], fields)
 
 
-def is_lasting(error: TroupeError) -> bool:
-    return repetition_after(error, may_run_twice=True, is_served=True) is Repetition.NEVER
-
-
 class Listener:
     """Reads the pages of one subscription, through any outage."""
 
@@ -63,7 +59,7 @@ class Listener:
             try:
                 reply = yield Within(Ask(protocol.CONTROL, "Listen", listen), LISTEN_S)
             except TroupeError as error:
-                if is_lasting(error):
+                if repetition_after(error, may_run_twice=True, is_served=True) is Repetition.NEVER:
                     raise
                 self._outage.note(error)
                 yield Pause(RETRY_S)

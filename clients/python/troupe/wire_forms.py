@@ -128,9 +128,7 @@ def plain_array(value: Any) -> Any:
         if not str(dtype).endswith("[ns]"):
             raise TypeError(f"{value!r} cannot travel; convert it with astype('timedelta64[ns]')")
         return f"{plain}ns"
-    if not hasattr(plain, "tolist"):
-        return unwrapped(plain)
-    if kind == "O":  # an array without dimensions that holds another one
+    if not hasattr(plain, "tolist") or kind == "O":  # an array without dimensions may hold another
         return unwrapped(plain)
     # Python has no type for a long double, so tolist() returns it as it is.
     return unwrapped(complex(plain)) if kind == "c" else float(plain)

@@ -17,6 +17,7 @@ from collections.abc import Callable
 from typing import Any
 
 from troupe import checkpoints, protocol, termination
+from troupe.arguments import checked_text
 from troupe.caller import JobStopped
 from troupe.errors import Refused, TroupeError
 from troupe.failure_texts import describe, text_of
@@ -287,9 +288,7 @@ class WorkPlan:
     """The checked arguments of one call of `work`, and whether it should finish."""
 
     def __init__(self, name: str, keywords: Fields, is_finished: Callable[[], bool]) -> None:
-        if not isinstance(name, str):
-            raise TypeError(f"the name to work for is a text, not {name!r}")
-        self.name = name
+        self.name = checked_text(name, "the name to work for is a text")
         concurrency = take_option(keywords, "concurrency")
         concurrency = 1 if concurrency is None else concurrency
         self.concurrency = whole_number(concurrency, "concurrency", 1, CONCURRENCY_MAX)
