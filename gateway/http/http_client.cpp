@@ -34,7 +34,7 @@ std::optional<base::Duration> parse_retry_after(const std::string& text) {
     std::tm date{};
     std::istringstream in{text};
     in.imbue(std::locale::classic());
-    if (text.empty() || !(in >> std::get_time(&date, date_format))) {
+    if (text.empty() || !(in >> std::get_time(&date, "%a, %d %b %Y %H:%M:%S GMT"))) {
       return std::nullopt;
     }
     seconds = ::timegm(&date) - static_cast<std::int64_t>(base::wall_clock_ms() / 1000);

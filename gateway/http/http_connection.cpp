@@ -10,8 +10,6 @@
 #include <tuple>
 #include <utility>
 
-#include "base/check.hpp"
-
 namespace troupe::node {
 
 namespace {
@@ -105,32 +103,12 @@ std::string_view HttpConnection::method() const {
   return view_of(parser().get().method_string());
 }
 
-std::string_view HttpConnection::target() const {
-  return view_of(parser().get().target());
-}
-
 std::string_view HttpConnection::header(std::string_view name) const {
   return view_of(parser().get()[beast_view(name)]);
 }
 
 bool HttpConnection::has_header(std::string_view name) const {
   return parser().get().count(beast_view(name)) > 0;
-}
-
-std::string_view HttpConnection::body() const {
-  return parser().get().body();
-}
-
-std::size_t HttpConnection::unsent_bytes() const {
-  return unsent_bytes_ - written_bytes_;
-}
-
-bool HttpConnection::is_open() const {
-  return state_ == State::waiting || state_ == State::streaming;
-}
-
-void HttpConnection::call_when_dropped(std::function<void()> give_up) {
-  give_up_ = std::move(give_up);
 }
 
 void HttpConnection::keep_until_sent(std::shared_ptr<void> booking) {
@@ -204,24 +182,6 @@ void HttpConnection::end_events() {
   }
 }
 
-HttpConnection::Parser& HttpConnection::parser() {
-  TROUPE_CHECK(parser_.has_value(), "a connection is used before start()");
-  return *parser_;
-}
-
-const HttpConnection::Parser& HttpConnection::parser() const {
-  TROUPE_CHECK(parser_.has_value(), "a connection is used before start()");
-  return *parser_;
-}
-
-bool HttpConnection::is_old_http() const {
-  return parser().get().version() < 11;
-}
-
-bool HttpConnection::is_head() const {
-  return parser().get().method() == http::verb::head;
-}
-
 void HttpConnection::enter(State state, std::chrono::seconds time, Activity activity) {
   // An idle connection that has just been used is the last to be evicted. A new one keeps the place
   // of its arrival, however late its thread begins to read.
@@ -237,17 +197,6 @@ void HttpConnection::begin_request(std::chrono::seconds time) {
   parser_.emplace();
   parser().header_limit(header_bytes_max);
   parser().body_limit(std::numeric_limits<std::uint64_t>::max());  // until admit_head()
-}
-
-std::size_t HttpConnection::choose_body_limit() const {
-  if (!context_.responder.passes_requests_on()) {
-    return 0;
-  }
-  const auto length = parser().content_length();
-  const bool may_be_larger = !length || *length > HttpServer::body_bytes_max;
-  return may_be_larger && context_.responder.callbacks().body_limit
-             ? context_.responder.callbacks().body_limit(*this)
-             : HttpServer::body_bytes_max;
 }
 
 void HttpConnection::read() {
@@ -295,14 +244,11 @@ void HttpConnection::on_input_end() {
   }
 }
 
-void HttpConnection::skip_empty_lines() {
-  const std::string_view text{static_cast<const char*>(input_.data().data()), input_.size()};
-  input_.consume(std::min(text.find_first_not_of("\r\n"), text.size()));
-}
-
 void HttpConnection::parse() {
   if (!parser().got_some()) {
-    skip_empty_lines();
+    // Some clients end a body with a line that is not part of it (RFC 9112, 2.2).
+    const std::string_view text{static_cast<const char*>(input_.data().data()), input_.size()};
+    input_.consume(std::min(text.find_first_not_of("\r\n"), text.size()));
     time_left_ = input_.size() > 0 ? HttpServer::request_time_max : time_left_;
   }
   ErrorCode error;
@@ -367,9 +313,14 @@ bool HttpConnection::admit_body() {
     refuse(415, Errc::invalid_argument, "send the body uncompressed, without Content-Encoding");
     return false;
   }
-  body_limit_ = choose_body_limit();
+  const auto length = parser().content_length();
+  const auto& own_limit = context_.responder.callbacks().body_limit;
+  if (context_.responder.passes_requests_on()) {
+    const bool may_be_larger = !length || *length > HttpServer::body_bytes_max;
+    body_limit_ = may_be_larger && own_limit ? own_limit(*this) : HttpServer::body_bytes_max;
+  }
   parser().body_limit(body_limit_);
-  const std::size_t announced = parser().content_length().value_or(0);
+  const std::size_t announced = length.value_or(0);
   if (announced > body_limit_) {
     refuse_large_body();
     return false;

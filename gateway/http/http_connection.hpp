@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/check.hpp"
 #include "gateway/http/connection_table.hpp"
 #include "gateway/http/http_responder.hpp"
 #include "gateway/http/http_socket.hpp"
@@ -41,13 +42,13 @@ class HttpConnection final : public HttpExchange,
   void pass_second();
 
   std::string_view method() const override;
-  std::string_view target() const override;
+  std::string_view target() const override { return http_socket::view_of(parser().get().target()); }
   std::string_view header(std::string_view name) const override;
   bool has_header(std::string_view name) const override;
-  std::string_view body() const override;
-  std::size_t unsent_bytes() const override;
-  bool is_open() const override;
-  void call_when_dropped(std::function<void()> give_up) override;
+  std::string_view body() const override { return parser().get().body(); }
+  std::size_t unsent_bytes() const override { return unsent_bytes_ - written_bytes_; }
+  bool is_open() const override { return state_ == State::waiting || state_ == State::streaming; }
+  void call_when_dropped(std::function<void()> give_up) override { give_up_ = std::move(give_up); }
   void hang_up() override;
   void keep_until_sent(std::shared_ptr<void> booking) override;
   void respond(const HttpResponse& response) override;
@@ -71,23 +72,21 @@ class HttpConnection final : public HttpExchange,
   /// While `lingering`, the client's bytes are dropped. To close at once would destroy the answer.
   enum class State { reading, waiting, answering, streaming, lingering, closed };
 
-  [[nodiscard]] Parser& parser();
-  [[nodiscard]] const Parser& parser() const;
-  [[nodiscard]] bool is_old_http() const;
-  [[nodiscard]] bool is_head() const;
+  [[nodiscard]] Parser& parser() const {
+    TROUPE_CHECK(parser_.has_value(), "a connection is used before start()");
+    return *parser_;
+  }
+  [[nodiscard]] bool is_old_http() const { return parser().get().version() < 11; }
+  [[nodiscard]] bool is_head() const { return method() == "HEAD"; }
   void enter(State state, std::chrono::seconds time, Activity activity);
 
   void begin_request(std::chrono::seconds time);
-  /// Precondition: the headers have come.
-  [[nodiscard]] std::size_t choose_body_limit() const;
   /// It goes on while a request waits, to notice a client that has gone. It lends Asio no buffer,
   /// so that the next request can be parsed meanwhile.
   void read();
   void take_input();
   /// A client that has only closed its side still gets its answer or its events (RFC 9112, 9.6).
   void on_input_end();
-  /// Some clients end a body with a line that is not part of it (RFC 9112, 2.2).
-  void skip_empty_lines();
   void parse();
   void pass_request_on();
   /// Returns false if it has refused the request.
@@ -111,8 +110,8 @@ class HttpConnection final : public HttpExchange,
   State state_ = State::reading;
   std::chrono::seconds time_left_{};
   boost::beast::flat_buffer input_;
-  std::optional<Parser> parser_;
-  std::size_t body_limit_ = 0;
+  mutable std::optional<Parser> parser_;
+  std::size_t body_limit_ = 0;  ///< stays 0 if the server passes no request on
   std::vector<std::shared_ptr<const std::string>> queued_;
   std::vector<std::shared_ptr<const std::string>> writing_;
   std::size_t unsent_bytes_ = 0;             ///< of those two

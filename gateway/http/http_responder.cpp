@@ -1,9 +1,8 @@
 #include "gateway/http/http_responder.hpp"
 
+#include <fmt/chrono.h>
+
 #include <boost/beast/http/status.hpp>
-#include <iomanip>
-#include <locale>
-#include <sstream>
 #include <utility>
 
 #include "gateway/http/http_socket.hpp"
@@ -29,15 +28,6 @@ bool is_loopback_host(std::string host) {
   return iequals(host, "localhost") || host == "[::1]" || (!not_numeric && ip.is_loopback());
 }
 
-std::string date_text(std::time_t seconds) {
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::ostringstream out;
-  out.imbue(std::locale::classic());
-  out << std::put_time(&parts, date_format);
-  return out.str();
-}
-
 }  // namespace
 
 HttpResponder::HttpResponder(HttpServer::Callbacks callbacks, bool is_loopback)
@@ -50,7 +40,7 @@ void HttpResponder::add_header(std::string& head, std::string_view name, std::st
 std::string HttpResponder::head_of(const HttpResponse& response, bool closes) {
   const auto now = static_cast<std::time_t>(base::wall_clock_ms() / 1000);
   if (std::exchange(date_seconds_, now) != now) {
-    date_ = date_text(now);
+    date_ = fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(now));
   }
   const auto reason = http::obsolete_reason(static_cast<http::status>(response.status));
   std::string head;

@@ -26,9 +26,6 @@ using net::ip::tcp;
 using ErrorCode = boost::system::error_code;
 using Socket = net::basic_stream_socket<tcp, net::io_context::executor_type>;
 
-/// For the format of std::put_time(), in the classic locale (RFC 9110, 5.6.7).
-inline constexpr const char* date_format = "%a, %d %b %Y %H:%M:%S GMT";
-
 /// Makes `socket` the owner of the result of ::socket() or ::accept4(), which may be -1 with errno.
 template <class AnySocket>
 [[nodiscard]] ErrorCode adopt(AnySocket& socket, const tcp& protocol, int descriptor) {
