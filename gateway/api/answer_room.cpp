@@ -19,14 +19,10 @@ AnswerRoom::~AnswerRoom() {
   queue_->close();
 }
 
-/// A small budget reads one page at a time, and has a third left for those that are being written.
-std::size_t AnswerRoom::page_bytes() const {
-  return std::min(page_bytes_max, budget_.capacity(answers_use) / 3 * 2);
-}
-
 void AnswerRoom::book(const std::string& source, Granted granted) {
   queue_->add(source, run_after_, std::move(granted));
-  budget_.book(answers_use, page_bytes(), 0,
+  // A small budget reads one page at a time, and has a third left for those that are being written.
+  budget_.book(answers_use, std::min(page_bytes_max, budget_.capacity(answers_use) / 3 * 2), 0,
                [queue = queue_](Booking booking) { queue->grant(std::move(booking)); });
 }
 
@@ -44,11 +40,6 @@ void AnswerRoom::hold(const std::shared_ptr<HttpExchange>& client, std::size_t b
   }
   held_.push_back({client, booking});
   client->keep_until_sent(std::move(booking));
-}
-
-bool AnswerRoom::is_short() const {
-  return budget_.waiting(answers_use) > 0 ||
-         budget_.used(answers_use) > budget_.capacity(answers_use);
 }
 
 void AnswerRoom::poll() {
@@ -73,7 +64,9 @@ void AnswerRoom::hang_up_while_short() {
   for (;; slow_.pop_back()) {
     AnswerRoom* const room =
         queue_->note_slow_answer(*this, slow_.empty() ? 0 : slow_.back().unsent_bytes);
-    if (room == nullptr || !is_short()) {
+    const bool is_short = budget_.waiting(answers_use) > 0 ||
+                          budget_.used(answers_use) > budget_.capacity(answers_use);
+    if (room == nullptr || !is_short) {
       return;
     }
     if (room != this) {

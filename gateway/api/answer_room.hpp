@@ -51,8 +51,6 @@ class AnswerRoom {
     std::size_t unsent_bytes = SIZE_MAX;                  ///< at the last poll
   };
 
-  [[nodiscard]] std::size_t page_bytes() const;
-  [[nodiscard]] bool is_short() const;
   void poll();
   void hang_up_while_short();
 

@@ -70,18 +70,14 @@ void BatchReads::poll_for_first(const std::shared_ptr<Reader>& reader) {
         const auto first =
             std::make_shared<const Checked<control::BatchResults>>(std::move(answer));
         for (auto& [owner, waiter] : polls_.finish(key, *poll)) {
-          owner->pass_first(std::move(waiter), first);
+          // Each reader goes on in its own thread.
+          owner->run_after_({}, [own = owner, waiting = std::move(waiter), first] {
+            if (waiting->got) {
+              own->take_first(std::move(*waiting), *first);
+            }
+          });
         }
       });
-}
-
-void BatchReads::pass_first(std::shared_ptr<Reader> reader,
-                            std::shared_ptr<const Checked<control::BatchResults>> first) {
-  run_after_({}, [this, reader = std::move(reader), first = std::move(first)] {
-    if (reader->got) {
-      take_first(std::move(*reader), *first);
-    }
-  });
 }
 
 void BatchReads::take_first(Reader reader, const Checked<control::BatchResults>& first) {

@@ -51,9 +51,6 @@ class BatchReads {
   void ask(Call call, control::ReadBatch request, bool is_in_order,
            std::function<void(Checked<control::BatchResults>)> answered);
   void poll_for_first(const std::shared_ptr<Reader>& reader);
-  /// Thread-safe. `first` is shared among all readers that have waited for it.
-  void pass_first(std::shared_ptr<Reader> reader,
-                  std::shared_ptr<const Checked<control::BatchResults>> first);
   void take_first(Reader reader, const Checked<control::BatchResults>& first);
   void read_page(Reader reader);
 

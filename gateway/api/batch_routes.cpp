@@ -21,6 +21,8 @@ struct Upload {
   PostedParts parts{};
   control::BatchPlan plan{};
   bool has_begun = false;
+
+  [[nodiscard]] std::string location() const { return location_of(Route::What::show_batch, id); }
 };
 
 void parse_upload(const std::shared_ptr<Upload>& upload);
@@ -32,7 +34,7 @@ Problem problem_of_upload(Problem problem, const Upload& upload) {
   }
   // A request without an id learns the one with which it can be repeated or cancelled.
   if (upload.has_begun || problem.outcome == "may_have_run") {
-    problem.headers.emplace_back("Location", batch_path(upload.id));
+    problem.headers.emplace_back("Location", upload.location());
     problem.detail += fmt::format(
         "; the batch {} may be incomplete: repeat the request with this id, or cancel it",
         upload.id);
@@ -60,12 +62,10 @@ void send_part(const std::shared_ptr<Upload>& upload) {
                   "refused",
                   "the batch " + upload->id + " is cancelled, so none of its jobs begins",
                   "refusal",
-                  {{"Location", batch_path(upload->id)}}});
+                  {{"Location", upload->location()}}});
     } else if (is_last) {
-      upload->request.answer(HttpResponse{202,
-                                          answer_json(*reply) + "\n",
-                                          "application/json",
-                                          {{"Location", batch_path(upload->id)}}});
+      upload->request.answer(HttpResponse{
+          202, answer_json(*reply) + "\n", "application/json", {{"Location", upload->location()}}});
     } else {
       upload->after = reply->next;
       upload->has_begun = true;

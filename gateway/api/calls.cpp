@@ -197,14 +197,12 @@ void Calls::finish(std::uint64_t number, Answer answer) {
     error.kind = AskError::Kind::may_have_run;
   }
   const std::string& name = open.call.name;
-  if (open.call.type == actors::message_type<LimitedRequest>.id &&
-      error.kind == AskError::Kind::not_run && error.outcome == Outcome::refused) {
-    open_.extract(number).mapped().take(Problem{403, "refused", std::move(error.reason)});
-    return;
-  }
-  const Problem problem =
-      problem_of(error, name == control::actor_name || control::is_batch_or_schedule(name));
-  open_.extract(number).mapped().take(problem);
+  const bool is_control = name == control::actor_name || control::is_batch_or_schedule(name);
+  const bool is_forbidden = open.call.type == actors::message_type<LimitedRequest>.id &&
+                            error.kind == AskError::Kind::not_run &&
+                            error.outcome == Outcome::refused;
+  open_.extract(number).mapped().take(is_forbidden ? Problem{403, "refused", error.reason}
+                                                   : problem_of(error, is_control));
 }
 
 }  // namespace troupe::node::gateway

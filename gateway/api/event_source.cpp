@@ -228,11 +228,10 @@ class BatchSource final : public EventSource {
 }  // namespace
 
 std::unique_ptr<EventSource> topic_source(Calls& calls, std::string topic) {
+  if (topic.empty()) {
+    return std::make_unique<PolledSource<control::Events>>(calls, control::Events{});
+  }
   return std::make_unique<PolledSource<control::Listen>>(calls, control::Listen{std::move(topic)});
-}
-
-std::unique_ptr<EventSource> problem_source(Calls& calls) {
-  return std::make_unique<PolledSource<control::Events>>(calls, control::Events{});
 }
 
 std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter, base::Bytes stream) {

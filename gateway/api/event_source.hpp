@@ -35,9 +35,8 @@ class EventSource {
   virtual void close() {}
 };
 
+/// The empty topic has the groups of control::Events.
 [[nodiscard]] std::unique_ptr<EventSource> topic_source(Calls& calls, std::string topic);
-/// The groups of control::Events.
-[[nodiscard]] std::unique_ptr<EventSource> problem_source(Calls& calls);
 /// The items of a reply of the type troupe::Stream, then the event `end` or `error`.
 [[nodiscard]] std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter,
                                                          base::Bytes stream);

@@ -452,16 +452,14 @@ void Gateway::follow(const Request& request) {
   std::shared_ptr<Feed> feed = feeds_[topic].lock();
   if (feed == nullptr || feed->is_over()) {
     std::erase_if(feeds_, [](const auto& entry) { return entry.second.expired(); });
-    feed = std::make_shared<Feed>(
-        run_after, room, topic.empty() ? problem_source(calls) : topic_source(calls, topic),
-        Feed::Pace::skip);
+    feed = std::make_shared<Feed>(run_after, room, topic_source(calls, topic), Feed::Pace::skip);
     feeds_[topic] = feed;
   }
   Feed::Reader reader = reader_of(request);
   reader.missed = request.http->header("Last-Event-ID").empty() ? 0 : -1;
   feed->add(std::move(reader));
   if (topic.empty() && feed->is_open()) {  // it has given the earlier groups to others
-    const std::shared_ptr<EventSource> earlier = problem_source(calls);
+    const std::shared_ptr<EventSource> earlier = topic_source(calls, topic);
     earlier->next([earlier, http = request.http](const Checked<EventBatch>& batch) {
       http->write_events(std::make_shared<const std::string>(
           batch.ok() ? batch->text : error_event(batch.error())));

@@ -19,20 +19,16 @@ base::Random random_of_incarnation(const Gateway::Parts& parts) {
                       static_cast<std::uint64_t>(now.count())};
 }
 
-std::size_t http_threads_of(const Gateway::Options& options) {
-  if (options.threads != 0) {
-    return options.threads;
-  }
-  // A node with few workers is meant to leave the other cores alone.
-  const std::uint32_t cores = actors::usable_cores();
-  return HttpServer::threads_for(options.workers == 0 ? cores : std::min(cores, options.workers));
-}
-
 }  // namespace
 
 HttpPort::HttpPort(const Gateway::Parts& parts)
     : random_(random_of_incarnation(parts)), server_(parts.options.address, random_.split()) {
-  const std::size_t threads = http_threads_of(parts.options);
+  const Gateway::Options& options = parts.options;
+  // A node with few workers is meant to leave the other cores alone.
+  const std::uint32_t cores =
+      std::min(actors::usable_cores(), options.workers != 0 ? options.workers : UINT32_MAX);
+  const std::size_t threads =
+      options.threads != 0 ? options.threads : HttpServer::threads_for(cores);
   for (std::size_t number = 0; number < threads; ++number) {
     gateways_.emplace_back(parts, shared_, server_.on_thread(number), random_.split());
   }

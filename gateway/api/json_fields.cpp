@@ -27,10 +27,6 @@ void JsonFields::explain(std::initializer_list<Note> notes) {
   }
 }
 
-void JsonFields::set_keyword(const std::string& keyword, Value value) {
-  keywords_.push_back({keyword, std::move(value)});
-}
-
 std::string_view JsonFields::renamed(std::string_view field, std::initializer_list<Renaming> all) {
   const auto* const found = std::ranges::find(all, field, &Renaming::field);
   return found == all.end() ? field : found->name;
@@ -42,12 +38,6 @@ Value JsonFields::plain_schema(const std::string& type, JsonSchemas::Way way) {
     return Object{{"type", "number"}, {"format", "double"}};
   }
   return JsonSchemas{std::vector<control::KindRow>{}}.of({}, type == "uint64" ? "int" : type, way);
-}
-
-void JsonFields::require(std::string_view name) {
-  if (schemas_ != nullptr) {
-    required_.emplace_back(std::string{name});
-  }
 }
 
 Value JsonFields::define() {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 #include "base/json/json.hpp"
 #include "base/text/time_text.hpp"
@@ -54,7 +55,9 @@ class JsonFields {
   template <class T>
   void add(std::string_view name, const T& value) {
     add_if(true, name, value);
-    require(name);
+    if (schemas_ != nullptr) {
+      required_.emplace_back(std::string{name});
+    }
   }
   /// For a field that some answers lack.
   template <class T>
@@ -81,7 +84,9 @@ class JsonFields {
   /// Precondition: these fields were added.
   void explain(std::initializer_list<Note> notes);
   /// Adds a keyword of JSON Schema, such as "minProperties". A null value removes it.
-  void set_keyword(const std::string& keyword, base::json::Value value);
+  void set_keyword(const std::string& keyword, base::json::Value value) {
+    keywords_.push_back({keyword, std::move(value)});
+  }
 
  private:
   struct Definitions {
@@ -93,7 +98,6 @@ class JsonFields {
   static base::json::Value schema_of(Definitions& schemas);
   static std::string_view renamed(std::string_view field, std::initializer_list<Renaming> all);
   static base::json::Value plain_schema(const std::string& type, JsonSchemas::Way way);
-  void require(std::string_view name);
   /// Returns the reference to it.
   base::json::Value define();
 

@@ -79,49 +79,27 @@ Call Request::plain_call_to_control() const {
 
 Operation Request::operation() const {
   using What = Route::What;
-  const std::string& name = route.name;
-  const std::string job = fmt::format("{}/{}", name, route.index);
-  switch (route.what) {
-    case What::ask:
-    case What::send: return operation_of_message(route, *http);
-    case What::publish: return {"Publish", name};
-    case What::listen: return {"Listen", name};
-    case What::events: return {"Events", control::actor_name};
-    case What::file:
-    case What::openapi: return {"Types", control::actor_name};
-    case What::submit_batch: return {"SubmitBatch", target_in_body(*http, "id")};
-    case What::list_batches: return {"ListBatches", control::actor_name};
-    case What::show_batch: return {"ShowBatch", name};
-    case What::read_batch:
-    case What::follow_batch: return {"ReadBatch", name};
-    case What::read_replies: return {"ReadBatchInOrder", name};
-    case What::cancel_batch: return {"CancelBatch", name};
-    case What::cancel_batches: return {"CancelWork", target_in_body(*http, "prefix") + "*"};
-    case What::retry_batch: return {"RetryBatch", name};
-    case What::pause_batch: return {"PauseBatch", name, "pause"};
-    case What::resume_batch: return {"PauseBatch", name, "resume"};
-    case What::accept_batch: return {"AcceptBatch", name};
-    case What::show_job: return {"ShowJob", job};
-    case What::read_output: return {"ReadOutput", job};
-    case What::retry_job: return {"SteerJob", job, "retry"};
-    case What::cancel_job: return {"SteerJob", job, "cancel"};
-    case What::pause_pool: return {"SteerPool", name, "pause"};
-    case What::resume_pool: return {"SteerPool", name, "resume"};
-    case What::limit_pool: return {"SteerPool", name, "limit"};
-    case What::list_pools: return {"WorkLoad", control::actor_name};
-    case What::show_pool: return {"WorkLoad", name};
-    case What::list_failed_jobs: return {"ListEndedJobs", name};
-    case What::retry_pool: return {"SteerFailedJobs", name, "retry"};
-    case What::accept_pool: return {"SteerFailedJobs", name, "accept"};
-    case What::set_schedule: return {"SetSchedule", target_in_body(*http, "name")};
-    case What::list_schedules: return {"ListSchedules", control::actor_name};
-    case What::show_schedule: return {"ShowSchedule", name};
-    case What::run_schedule: return {"RunSchedule", name};
-    case What::pause_schedule: return {"PauseSchedule", name, "pause"};
-    case What::resume_schedule: return {"PauseSchedule", name, "resume"};
-    case What::remove_schedule: return {"RemoveSchedule", name};
+  const RouteForm& form = form_of(route.what);
+  if (form.message.empty()) {
+    return operation_of_message(route, *http);
   }
-  return {};
+  const std::string message{form.message};
+  switch (route.what) {
+    case What::submit_batch: return {message, target_in_body(*http, "id")};
+    case What::cancel_batches: return {message, target_in_body(*http, "prefix") + "*"};
+    case What::set_schedule: return {message, target_in_body(*http, "name")};
+    case What::list_failed_jobs: return {message, route.name};
+    default: break;
+  }
+  if (!form.path.contains('{')) {
+    return {message, control::actor_name};
+  }
+  // Several routes share each of these messages, and differ in the end of their paths.
+  const bool is_shared = message.starts_with("Pause") || message.starts_with("Steer");
+  return {
+      message,
+      form.path.contains("{index}") ? fmt::format("{}/{}", route.name, route.index) : route.name,
+      std::string{is_shared ? form.path.substr(form.path.rfind('/') + 1) : ""}};
 }
 
 }  // namespace troupe::node::gateway

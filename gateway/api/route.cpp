@@ -39,13 +39,6 @@ void add_allowed(std::string& allowed, std::string_view method) {
   allowed.append(allowed.empty() ? "" : ", ").append(method == "GET" ? "GET, HEAD" : method);
 }
 
-std::optional<base::Duration> timeout_in(std::string_view text) {
-  const auto timeout = base::parse_duration(text);
-  return timeout && *timeout >= std::chrono::milliseconds{1} && *timeout <= std::chrono::hours{1}
-             ? timeout
-             : std::nullopt;
-}
-
 /// Browsers, `fetch` and proxies resolve such a part, also if its dots are encoded. So the same URL
 /// would lead one client to `counter/.`, and another to `counter`.
 bool has_dot_segment(std::string_view encoded_path) {
@@ -62,9 +55,10 @@ bool has_dot_segment(std::string_view encoded_path) {
 /// Returns what the value should be, or nothing if it is set.
 std::string_view set_parameter(Route& route, std::string_view name, const std::string& value) {
   if (name == "timeout") {
-    const auto timeout = timeout_in(value);
-    route.timeout = timeout.value_or(route.timeout);
-    return timeout ? "" : "from 1ms to 1h, such as 2s";
+    route.timeout = base::parse_duration(value).value_or(base::Duration{});
+    const bool fits =
+        route.timeout >= std::chrono::milliseconds{1} && route.timeout <= std::chrono::hours{1};
+    return fits ? "" : "from 1ms to 1h, such as 2s";
   }
   if (name == "wait") {
     route.waits = value == "true";
@@ -178,9 +172,8 @@ Checked<Route> route_below(std::string_view root, std::string_view method, std::
       Route route{.what = form.what, .index = *index};
       if (has_id) {
         route.name = base::percent_decoded(rest.substr(1, id_end - 1)).value_or("");
-        const auto checked =
-            route.is_for_schedules() ? check_schedule_name(route.name) : check_batch_id(route.name);
-        TROUPE_RETURN_IF_ERROR(checked);
+        TROUPE_RETURN_IF_ERROR(route.is_for_schedules() ? check_schedule_name(route.name)
+                                                        : check_batch_id(route.name));
       }
       return with_parameters(std::move(route), query);
     }
@@ -212,14 +205,6 @@ Checked<Route> pool_route(std::string_view method, std::string_view rest, std::s
     return with_parameters({.what = Route::What::show_pool, .name = std::string{rest}}, query);
   }
   return missing_route("");
-}
-
-std::string path_below(std::string_view parent, std::string_view id) {
-  std::string path = std::string{parent} + "/";
-  for (const char c : url_encoded(id)) {
-    path += c == '/' ? "%2F" : std::string_view{&c, 1};
-  }
-  return path;
 }
 
 }  // namespace
@@ -268,9 +253,8 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
     }
     add_allowed(allowed, form.method);
   }
-  const auto has = [path](auto part) { return path.find(part) != std::string_view::npos; };
-  if (!allowed.empty() || method != "GET" || path.starts_with("/v1") || has("/.") || has("//") ||
-      has('\0')) {
+  if (!allowed.empty() || method != "GET" || path.starts_with("/v1") || path.contains("/.") ||
+      path.contains("//") || path.contains('\0')) {
     return missing_route(allowed);
   }
   return Route{.name = decoded->substr(1) + (path.ends_with('/') ? "index.html" : "")};
@@ -280,19 +264,20 @@ std::string url_encoded(std::string_view name) {
   std::string out;
   for (const char c : name) {
     const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = base::is_ascii_letter_or_digit(byte) ||
-                          std::string_view{"/-._"}.find(c) != std::string_view::npos;
+    const bool is_plain =
+        base::is_ascii_letter_or_digit(byte) || std::string_view{"/-._"}.contains(c);
     out += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
   }
   return out;
 }
 
-std::string batch_path(std::string_view id) {
-  return path_below(batches_path, id);
-}
-
-std::string schedule_path(std::string_view name) {
-  return path_below(schedules_path, name);
+std::string location_of(Route::What shows, std::string_view id) {
+  const std::string_view form = form_of(shows).path;
+  std::string path{form.substr(0, form.find('{'))};
+  for (const char c : url_encoded(id)) {
+    path += c == '/' ? "%2F" : std::string_view{&c, 1};
+  }
+  return path;
 }
 
 Checked<void> check_schedule_name(std::string_view name) {

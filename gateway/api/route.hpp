@@ -86,11 +86,9 @@ struct Route {
 /// A name as it stands in a URL. Slashes stay.
 [[nodiscard]] std::string url_encoded(std::string_view name);
 
-/// The path of a batch. The slashes of its id are encoded.
-[[nodiscard]] std::string batch_path(std::string_view id);
+/// The path of the route that shows a batch or a schedule. The slashes of its id are encoded.
+[[nodiscard]] std::string location_of(Route::What shows, std::string_view id);
 [[nodiscard]] Checked<void> check_batch_id(std::string_view id);
-/// The same two for a schedule.
-[[nodiscard]] std::string schedule_path(std::string_view name);
 [[nodiscard]] Checked<void> check_schedule_name(std::string_view name);
 
 /// Empty unless the text has only digits, and fits.
@@ -109,6 +107,7 @@ struct RouteForm {
   std::string_view method;
   std::string_view path;
   KeyUse key;
+  std::string_view message;      ///< by which the log names it. Empty: the path has it
   std::string_view operation{};  ///< its id in OpenAPI. Empty: it is not listed there
   std::string_view summary{};
   // The names of schemas, without "troupe.".

@@ -67,12 +67,16 @@ TEST(Route, TellsTheCancelOfAPrefixFromABatchWithThatId) {
 }
 
 TEST(Route, ReadsTheNameOfAScheduleAndTheJobOfAReader) {
-  const auto route = parse_route("POST", schedule_path("a/run") + "/remove");
+  const auto route =
+      parse_route("POST", location_of(Route::What::show_schedule, "a/run") + "/remove");
   ASSERT_TRUE(route.ok());
   EXPECT_EQ(route->what, Route::What::remove_schedule);
   EXPECT_EQ(route->name, "a/run");
   EXPECT_FALSE(route->is_for_pools() || route->is_for_batches());
-  EXPECT_EQ(parse_route("GET", schedule_path(std::string(201, 'x'))).error().status, 400);
+  EXPECT_EQ(parse_route("GET", location_of(Route::What::show_schedule, std::string(201, 'x')))
+                .error()
+                .status,
+            400);
   EXPECT_EQ(parse_route("GET", "/v1/batches/a/replies?job=join%2F0")->job, "join/0");
 }
 

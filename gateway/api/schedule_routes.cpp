@@ -17,7 +17,8 @@ Call call_to_schedule(const Request& request, bool may_repeat) {
 void store_schedule(const Request& request, PostedSchedule posted) {
   ask_for(request, request.call_to(control::schedule_prefix + posted.name, true),
           std::move(posted.terms),
-          [path = schedule_path(posted.name)](const Request& asker, const auto& done) {
+          [path = location_of(Route::What::show_schedule, posted.name)](const Request& asker,
+                                                                        const auto& done) {
             asker.answer_in_json(answer_json(done), {{"Location", path}});
           });
 }

@@ -43,15 +43,13 @@ const limits = ({ load: { rule } }) => limitText(rule) && h("p", {}, limitText(r
 /** @param {Backlog[]} backlogs the worst first @param {string} empty */
 export function backlogTable(backlogs, empty = "") {
   const left = backlogs.length - ROWS_MAX;
-  /** @param {"waiting" | "running" | "failing"} figure @returns {(row: Backlog) => string} */
-  const cell = (figure) => (row) => atLeast(row.load[figure], row.isPartial);
+  /** @type {[string, (row: Backlog) => string, "number"][]} */
+  const counts = FIGURES.map(([figure, title]) => [title, (row) => atLeast(row.load[figure], row.isPartial), "number"]);
   return [
     table(backlogs.slice(0, ROWS_MAX), (row) => row.load.receiver, [
       ["Receiver", workLink],
       ["State", (row) => workBadge(row.state)],
-      ["Waiting", cell("waiting"), "number"],
-      ["Running", cell("running"), "number"],
-      ["Failing", cell("failing"), "number"],
+      ...counts,
       ["Oldest", oldest, "number"],
       ["Cause", (row) => [...row.causes.map((cause) => h("div", {}, causeLink(row, cause))), limits(row)], "prose"],
     ], empty),

@@ -61,6 +61,12 @@ export function shortList(lines, all, linesMax = 20) {
     all > shown.length && h("li", {}, `and ${count(all - shown.length)} more`));
 }
 
+/** One below the other. @template Item @param {Item[]} items @param {(item: Item) => Child | Child[]} element */
+export const firstOf = (items, element, itemsMax = 2) => [
+  ...items.slice(0, itemsMax).map((item) => h("div", {}, element(item))),
+  items.length > itemsMax && h("div", { class: "quiet" }, `and ${count(items.length - itemsMax)} more`),
+];
+
 /** @param {string} screen @param {Record<string, string>} options */
 export function address(screen, options = {}) {
   const query = String(new URLSearchParams(Object.entries(options).filter(([, value]) => value)));

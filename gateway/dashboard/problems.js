@@ -3,13 +3,11 @@ import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js
 import { h } from "./dom.js";
 import { clock, command, count, words } from "./format.js";
 import { control } from "./gateway.js";
-import { actorLink, address, badge, card, jobLink, kindLink, note, tab, table } from "./parts.js";
+import { actorLink, address, badge, card, firstOf, jobLink, kindLink, note, tab, table } from "./parts.js";
 import { scheduleCard, scheduleListing } from "./work_schedules.js";
-/** @import { Child } from "./dom.js" */
 /** @import { EventRow } from "./protocol.js" */
 
 const ROWS_MAX = 200;
-const NAMES_MAX = 2;
 const RECENT_MS = 10_000; // as in node/monitoring/merging.hpp
 
 /**
@@ -45,15 +43,6 @@ function byCause(events) {
     return row.what === "condition" ? Number.MAX_SAFE_INTEGER : row.count;
   };
   return rows.sort((a, b) => rank(b) - rank(a));
-}
-
-/** @param {string[]} names @param {(name: string) => Child} element */
-function firstOf(names, element) {
-  const left = names.length - NAMES_MAX;
-  return [
-    ...names.slice(0, NAMES_MAX).map((name) => h("div", {}, element(name))),
-    left > 0 && h("div", { class: "quiet" }, `and ${count(left)} more`),
-  ];
 }
 
 /** @param {EventRow} row */

@@ -2,7 +2,7 @@
 import { h } from "./dom.js";
 import { clock, count, plural } from "./format.js";
 import { list, Listing } from "./listing.js";
-import { address, card, jobLink, note, table, trouble, workBadge } from "./parts.js";
+import { address, card, firstOf, jobLink, note, table, trouble, workBadge } from "./parts.js";
 import { selectBox } from "./work_actions.js";
 /** @import { Child } from "./dom.js" */
 /** @import { JobFailures, JobStatus, NodeFailures, Replies, WorkFilter } from "./protocol.js" */
@@ -50,10 +50,7 @@ export function nodeList(nodes, options) {
   if (nodes.length === 1 && first.node) {
     return [first.count > 1 ? h("strong", {}, "only ", nodeLink(first.node, options)) : nodeLink(first.node, options)];
   }
-  return [
-    ...nodes.slice(0, NODES_MAX).map((one) => h("div", {}, nodeLink(one.node, options), ` × ${count(one.count)}`)),
-    nodes.length > NODES_MAX && h("div", { class: "quiet" }, `and ${count(nodes.length - NODES_MAX)} more`),
-  ];
+  return firstOf(nodes, (one) => [nodeLink(one.node, options), ` × ${count(one.count)}`], NODES_MAX);
 }
 
 /** The text of a group, unless it reaches beyond that of the filter. @param {string} text @param {Record<string, string>} options */

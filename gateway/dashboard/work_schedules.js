@@ -61,8 +61,8 @@ async function loadSchedules(receiver, readsAll) {
 export const scheduleListing = (receiver = "", readsAll = false) =>
   new Listing(() => loadSchedules(receiver, readsAll), PAUSE_MS);
 
-/** @param {WorkRow[]} rows @param {string} empty */
-function scheduleTable(rows, empty) {
+/** @param {WorkRow[]} rows */
+function scheduleTable(rows) {
   /** @param {WorkRow} row */
   const name = (row) => [row.sender, row.message, row.key].filter(Boolean).join(" ");
   return table(rows, (row) => row.id, [
@@ -73,7 +73,7 @@ function scheduleTable(rows, empty) {
     ["Next", dueText, "number"],
     ["Cron", (row) => h("span", { class: "name" }, row.schedule)],
     ["Action", (row) => actionButtons("", { ids: [row.id] }, { only: ["run"], subject: name(row) }), "actions"],
-  ], empty);
+  ]);
 }
 
 /**
@@ -89,7 +89,7 @@ export function scheduleCard(listing, { onlyTroubled = false, rowsMax = ROWS_MAX
   const rows = found.rows.slice(0, Math.min(total, rowsMax));
   const search = h("a", { href: address("schedules") }, "Search all schedules");
   return (total > 0 || found.isPartial) && card(title, [
-    rows.length > 0 && scheduleTable(rows, ""),
+    rows.length > 0 && scheduleTable(rows),
     total > rows.length && note(`${rows.length} of ${count(total)}: those that did not run, then the next ones. `,
       rowsMax === ROWS_MAX && !found.isPartial && search),
     found.isPartial && note(`Only about ${count(SLEEPING_MAX)} reminders were read, so others may have failed. `, search),
