@@ -35,9 +35,8 @@ std::vector<std::string> environment_without_secrets(const std::vector<std::stri
   std::vector<std::string> all;
   for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable) {
     const std::string_view name = name_of_variable(*variable);
-    if (std::ranges::count(harmless_variables, name) + std::ranges::count(locale_variables, name) +
-            std::ranges::count(further, name) >
-        0) {
+    if (std::ranges::contains(harmless_variables, name) ||
+        std::ranges::contains(locale_variables, name) || std::ranges::contains(further, name)) {
       all.emplace_back(*variable);
     }
   }

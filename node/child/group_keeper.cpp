@@ -1,5 +1,6 @@
 #include "node/child/group_keeper.hpp"
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <link.h>
 #include <poll.h>
@@ -68,18 +69,9 @@ void keep_groups() {
 
 /// False if Troupe lies in a shared library, which another run of the program may never load.
 bool is_keeper_in_program() {
-  return ::dl_iterate_phdr(
-             [](dl_phdr_info* program, std::size_t, void*) {
-               const auto code =
-                   reinterpret_cast<std::uintptr_t>(&keep_groups) - program->dlpi_addr;
-               for (const auto& segment : std::span{program->dlpi_phdr, program->dlpi_phnum}) {
-                 if (segment.p_type == PT_LOAD && code - segment.p_vaddr < segment.p_memsz) {
-                   return 1;
-                 }
-               }
-               return 2;  // the program comes first, and the others do not count
-             },
-             nullptr) == 1;
+  dl_find_object file{};  // only the program has no name
+  return ::_dl_find_object(reinterpret_cast<void*>(&keep_groups), &file) == 0 &&
+         *file.dlfo_link_map->l_name == '\0';
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <map>
 #include <set>
 #include <sstream>
@@ -36,13 +37,21 @@ std::vector<std::filesystem::path> entries_in_proc(const std::filesystem::path& 
   return entries;
 }
 
-std::vector<pid_t> children_of_thread(const std::filesystem::path& thread) {
-  std::vector<pid_t> children;
-  auto file = base::classic_stream<std::ifstream>(thread / "children");
-  for (pid_t child = 0; file >> child;) {
-    children.push_back(child);
+/// Of all processes of the machine.
+std::vector<pid_t> processes_where(const auto& fits) {
+  std::vector<pid_t> found;
+  for (const std::filesystem::path& entry : entries_in_proc("/proc")) {
+    const auto process = static_cast<pid_t>(std::strtol(entry.filename().c_str(), nullptr, 10));
+    if (process > 0 && fits(process)) {
+      found.push_back(process);
+    }
   }
-  return children;
+  return found;
+}
+
+std::vector<pid_t> children_of_thread(const std::filesystem::path& thread) {
+  auto file = base::classic_stream<std::ifstream>(thread / "children");
+  return {std::istream_iterator<pid_t>{file}, std::istream_iterator<pid_t>{}};
 }
 
 /// See proc_pid_stat(5).
@@ -139,14 +148,8 @@ std::vector<pid_t> processes_of_trees(std::vector<pid_t> roots) {
 }
 
 std::vector<pid_t> processes_of_groups(const std::vector<pid_t>& groups) {
-  std::vector<pid_t> members;
-  for (const std::filesystem::path& entry : entries_in_proc("/proc")) {
-    const auto process = static_cast<pid_t>(std::strtol(entry.filename().c_str(), nullptr, 10));
-    if (process > 0 && std::ranges::count(groups, ::getpgid(process)) > 0) {
-      members.push_back(process);
-    }
-  }
-  return members;
+  return processes_where(
+      [&](pid_t process) { return std::ranges::contains(groups, ::getpgid(process)); });
 }
 
 std::vector<pid_t> processes_that_print_to(const std::vector<int>& pipes) {
@@ -157,17 +160,14 @@ std::vector<pid_t> processes_that_print_to(const std::vector<int>& pipes) {
   }
   names.erase(std::filesystem::path{});  // of a closed pipe, and of each process that hides its own
   const pid_t session = ::getsid(0);
-  std::vector<pid_t> printers;
-  for (const std::filesystem::path& entry : entries_in_proc("/proc")) {
-    const auto process = static_cast<pid_t>(std::strtol(entry.filename().c_str(), nullptr, 10));
+  return processes_where([&](pid_t process) {
     // No other descriptor counts: a child that another thread is just starting holds all pipes.
-    if (process > 0 && ::getsid(process) == session && ::getpgid(process) != ::getpgrp() &&
-        (names.contains(std::filesystem::read_symlink(entry / "fd/1", gone)) ||
-         names.contains(std::filesystem::read_symlink(entry / "fd/2", gone)))) {
-      printers.push_back(process);
-    }
-  }
-  return printers;
+    return ::getsid(process) == session && ::getpgid(process) != ::getpgrp() &&
+           (names.contains(
+                std::filesystem::read_symlink(folder_of_process(process) / "fd/1", gone)) ||
+            names.contains(
+                std::filesystem::read_symlink(folder_of_process(process) / "fd/2", gone)));
+  });
 }
 
 bool is_zombie(pid_t process) {

@@ -188,9 +188,8 @@ void ProcessWorker::begin_process() {
     throw shortage(child.error());
   }
   other_end.close();
-  process_ =
-      std::make_unique<Process>(Process{std::move(child).value(), std::move(channel), now()});
-  process_->stack = std::move(stack);
+  process_ = std::make_unique<Process>(std::move(child).value(), std::move(channel),
+                                       std::move(stack), now());
   await_ready();
 }
 

@@ -48,11 +48,11 @@ class ProcessWorker final : public actors::Actor {
   struct Process {
     std::unique_ptr<ChildProcess> child;
     WorkerChannel channel;
+    std::unique_ptr<WorkerStack> stack;
     base::TimePoint started_at;
     std::uint64_t jobs = 0;
     bool is_ready = false;
     bool has_missed_request = false;  ///< it had ended before it read the last one
-    std::unique_ptr<WorkerStack> stack{};
   };
 
   void begin_process();

@@ -56,16 +56,9 @@ void read_despite_faults(const Read& read) {
 }
 
 const link_map* file_with_address(std::uintptr_t address) {
-#ifdef DLFO_STRUCT_HAS_EH_DBASE
   dl_find_object found{};  // takes no lock
   return ::_dl_find_object(reinterpret_cast<void*>(address), &found) == 0 ? found.dlfo_link_map
                                                                           : nullptr;
-#else
-  Dl_info info{};
-  void* file = nullptr;
-  (void)::dladdr1(reinterpret_cast<void*>(address), &info, &file, RTLD_DL_LINKMAP);
-  return static_cast<const link_map*>(file);
-#endif
 }
 
 /// Lets the context seem to be at the call that has just jumped to its address.

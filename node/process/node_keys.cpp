@@ -53,13 +53,9 @@ NodeKeys::NodeKeys(const std::string& folder, std::string node)
 
 base::Result<transport::Keys> NodeKeys::read_keys(const transport::KeyPair& listening) const {
   auto keys = folder_.keys_of_node(node_);
-  if (!keys.ok()) {
-    return keys;
-  }
+  TROUPE_RETURN_IF_ERROR(keys);
   auto other = folder_.read_other_cluster(listening.public_key);
-  if (!other.ok()) {
-    return other.error();
-  }
+  TROUPE_RETURN_IF_ERROR(other);
   keys->other_cluster = std::move(*other);
   return keys;
 }

@@ -15,11 +15,6 @@ namespace troupe::node {
 
 namespace {
 
-/// dlopen() does not look into the working folder for a name without a slash.
-std::string as_path(const std::string& path) {
-  return path.find('/') == std::string::npos ? "./" + path : path;
-}
-
 base::Error no_plugin(const std::string& path, const std::string& why) {
   return {
       base::Errc::malformed,
@@ -110,8 +105,10 @@ base::Result<void> load_plugin(const std::string& path, Kinds& kinds) {
                     "  try: build the plugin again with the headers and the compiler of this Troupe",
                     path, why)};
   }
+  // dlopen() does not look into the working folder for a name without a slash.
+  const std::string loaded = file.contains('/') ? file : "./" + file;
   // Never closed, because its code may be in use until the process ends.
-  void* library = ::dlopen(as_path(file).c_str(), RTLD_NOW | RTLD_LOCAL);
+  void* library = ::dlopen(loaded.c_str(), RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) {
     return not_loaded(path);
   }

@@ -63,9 +63,7 @@ base::Result<Addresses> read_file(const std::string& path) {
   std::istringstream lines{text};
   for (std::string line; std::getline(lines, line);) {
     auto found = addresses_in_line(std::string{base::without_bom(line.substr(0, line.find('#')))});
-    if (!found.ok()) {
-      return found;
-    }
+    TROUPE_RETURN_IF_ERROR(found);
     addresses.insert(addresses.end(), found->begin(), found->end());
   }
   if (addresses.empty()) {
