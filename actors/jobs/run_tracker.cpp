@@ -82,20 +82,27 @@ class RunTracker::Host final : public ProcessHost {
     }
   }
   void on_processor_use(const detail::JobState& job) override {
-    const base::MutexLock lock{mutex_};
-    if (tracker_ != nullptr) {
-      tracker_->note_processor_use(job.run);
-    }
+    with_handler(job, [](Handler& handler, base::TimePoint now) { handler.computed_at = now; });
   }
   void on_grace(const detail::JobState& job, bool begins) override {
-    const base::MutexLock lock{mutex_};
-    if (tracker_ != nullptr) {
-      tracker_->note_grace(job.run, begins);
-    }
+    with_handler(job, [begins](Handler& handler, base::TimePoint now) {
+      if (begins) {
+        handler.grace_began = handler.open_graces == 0 ? now : handler.grace_began;
+        ++handler.open_graces;
+      } else if (handler.open_graces > 0) {
+        --handler.open_graces;
+        handler.graces += handler.open_graces == 0 ? now - handler.grace_began : base::Duration{};
+      }
+    });
   }
   [[nodiscard]] std::optional<base::Duration> time_left(const detail::JobState& job) override {
-    const base::MutexLock lock{mutex_};
-    return tracker_ != nullptr ? tracker_->time_left(job.run) : std::nullopt;
+    std::optional<base::Duration> left;
+    with_handler(job, [&left](const Handler& handler, base::TimePoint now) {
+      if (handler.limit != base::Duration{}) {
+        left = handler.times_out_at - handler.given_back - now;
+      }
+    });
+    return left;
   }
   [[nodiscard]] std::shared_ptr<detail::ClusterAccess> access() const override {
     const base::MutexLock lock{mutex_};
@@ -111,6 +118,18 @@ class RunTracker::Host final : public ProcessHost {
   }
 
  private:
+  /// Calls the function under the tracker's lock, unless the handler or the tracker has ended.
+  template <class Function>
+  void with_handler(const detail::JobState& job, Function function) {
+    const base::MutexLock lock{mutex_};
+    if (RunTracker* const tracker = tracker_) {
+      const base::MutexLock tracker_lock{tracker->mutex_};
+      if (const auto known = tracker->handlers_.find(job.run); known != tracker->handlers_.end()) {
+        function(known->second, tracker->clock_.now());
+      }
+    }
+  }
+
   mutable base::Mutex mutex_;
   RunTracker* tracker_ TROUPE_GUARDED_BY(mutex_);
   std::shared_ptr<detail::ClusterAccess> access_ TROUPE_GUARDED_BY(mutex_);
@@ -300,31 +319,6 @@ void RunTracker::set_timer(Handler& handler) {
           time_out(run, limit);
         }
       });
-}
-
-void RunTracker::note_grace(std::uint64_t run, bool begins) {
-  const base::MutexLock lock{mutex_};
-  if (const auto known = handlers_.find(run); known != handlers_.end()) {
-    Handler& handler = known->second;
-    if (begins) {
-      handler.grace_began = handler.open_graces == 0 ? clock_.now() : handler.grace_began;
-      ++handler.open_graces;
-    } else if (handler.open_graces > 0) {
-      --handler.open_graces;
-      if (handler.open_graces == 0) {
-        handler.graces += clock_.now() - handler.grace_began;
-      }
-    }
-  }
-}
-
-std::optional<base::Duration> RunTracker::time_left(std::uint64_t run) const {
-  const base::MutexLock lock{mutex_};
-  const auto known = handlers_.find(run);
-  if (known == handlers_.end() || known->second.limit == base::Duration{}) {
-    return std::nullopt;
-  }
-  return known->second.times_out_at - known->second.given_back - clock_.now();
 }
 
 /// Returns whether the run has got more time.
@@ -660,13 +654,6 @@ void RunTracker::note_output(std::uint64_t run, std::string_view part) {
     known->second.progressed_at = clock_.now();
     open_output(known->second);
     outputs_.add(run, part);
-  }
-}
-
-void RunTracker::note_processor_use(std::uint64_t run) {
-  const base::MutexLock lock{mutex_};
-  if (const auto known = handlers_.find(run); known != handlers_.end()) {
-    known->second.computed_at = clock_.now();
   }
 }
 

@@ -259,8 +259,6 @@ class RunTracker {
     base::TimePoint awaits_handler_until;
   };
 
-  void note_grace(std::uint64_t run, bool begins);
-  [[nodiscard]] std::optional<base::Duration> time_left(std::uint64_t run) const;
   [[nodiscard]] bool give_graces_back(std::uint64_t run);
   void stop(std::uint64_t run, RunReport report, bool keeps_place = false);
   [[nodiscard]] bool hold_report(std::uint64_t run, const RunReport& report, bool keeps_place)
@@ -274,7 +272,6 @@ class RunTracker {
   void tell_checkpoint(std::uint64_t run);
   void open_output(const Handler& handler) TROUPE_REQUIRES(mutex_);
   void note_output(std::uint64_t run, std::string_view part);
-  void note_processor_use(std::uint64_t run);
   void set_timer(Handler& handler) TROUPE_REQUIRES(mutex_);
   /// Returns whether the handler had been stopped.
   bool end_handler(std::uint64_t run) TROUPE_REQUIRES(mutex_);
