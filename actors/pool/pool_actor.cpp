@@ -590,7 +590,6 @@ bool PoolActor::guarded(const Job& job, Function function) {
   }
 }
 
-/// False: no worker has room.
 bool PoolActor::route(const Job& job) {
   return guarded(job, [&] { return route_now(job); });
 }
@@ -664,18 +663,12 @@ std::shared_ptr<PoolWorker> PoolActor::choose(bool is_offer, bool is_early) {
     next_ = *at + 1;
     return workers_[*at];
   }
-  const bool takes_first = !takes_least_loaded();
   std::size_t best = count;
-  for (std::size_t i = 0; i < count; ++i) {
+  for (std::size_t i = 0; i < count && (best == count || takes_least_loaded()); ++i) {
     const std::size_t at = (first + i) % count;
-    if (is_offer ? !has_room_for_offer(*workers_[at], is_early) : !workers_[at]->has_room()) {
-      continue;
-    }
-    if (best == count || workers_[at]->jobs < workers_[best]->jobs) {
+    if ((is_offer ? has_room_for_offer(*workers_[at], is_early) : workers_[at]->has_room()) &&
+        (best == count || workers_[at]->jobs < workers_[best]->jobs)) {
       best = at;
-    }
-    if (takes_first) {
-      break;
     }
   }
   if (best == count) {
@@ -1040,9 +1033,7 @@ void PoolActor::on(const Terminated& notice) {
 
 void PoolActor::remove_worker(const AnyRef& gone) {
   for (auto* group : {&retired_, &workers_}) {
-    const auto ended = std::find_if(group->begin(), group->end(), [&](const auto& worker) {
-      return worker->ref == gone;
-    });
+    const auto ended = std::ranges::find(*group, gone, &PoolWorker::ref);
     if (ended != group->end()) {
       drop_index();
       if (group == &workers_) {
@@ -1066,16 +1057,14 @@ void PoolActor::let_retired_end() {
     return worker->jobs.load(std::memory_order_seq_cst) == 0 && worker->bound.empty();
   };
   std::erase_if(retired_, [&](const auto& worker) { return worker->is_pool && is_done(worker); });
-  bool is_busy = false;
   for (const auto& worker : retired_) {
     if (is_done(worker)) {
       // What it does besides its jobs only the worker itself knows.
       (void)system().call(worker->ref, [] { ActorCell::current()->stop_if_idle(); });
-      is_busy = true;
+      if (!std::exchange(will_look_, true)) {
+        call_later(retired_interval, &PoolActor::on_retired_timer);
+      }
     }
-  }
-  if (is_busy && !std::exchange(will_look_, true)) {
-    call_later(retired_interval, &PoolActor::on_retired_timer);
   }
   if (is_ending_ && workers_.empty() && retired_.empty()) {
     SystemCore::stop(cell().ref());
