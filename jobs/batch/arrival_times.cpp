@@ -1,6 +1,7 @@
 #include "jobs/batch/arrival_times.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace troupe::node {
 
@@ -27,10 +28,7 @@ void ArrivalTimes::add(Span span) {
     return static_cast<double>(later->last_ms - first_ms) /
            static_cast<double>(span.last_ms - first_ms + 1);
   };
-  auto best = spans.begin() + 1;
-  for (auto at = best; at != spans.end(); ++at) {
-    best = blur(at) < blur(best) ? at : best;
-  }
+  const auto best = std::ranges::min(std::views::iota(spans.begin() + 1, spans.end()), {}, blur);
   best->first_ms = (best - 1)->first_ms;
   spans.erase(best - 1);
 }

@@ -109,15 +109,10 @@ bool BackoffJobs::take(actors::DeferredValues& values, const Values& found, base
   if (has_new_commands_) {
     return true;  // the next read begins at the first job, for the new command
   }
-  if (stored_.orders.empty()) {
-    return take_due(values, found, now, leave);
+  if (!stored_.orders.empty()) {
+    take_commanded(values, found, now, leave);
+    return true;
   }
-  take_commanded(values, found, now, leave);
-  return true;
-}
-
-bool BackoffJobs::take_due(actors::DeferredValues& values, const Values& found, base::WallTime now,
-                           const Leave& leave) {
   if (found.empty()) {
     return !lowest_added_.empty();
   }

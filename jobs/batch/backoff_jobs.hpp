@@ -107,8 +107,6 @@ class BackoffJobs {
                           const Leave& leave);
 
  private:
-  [[nodiscard]] bool take_due(actors::DeferredValues& values, const Values& found,
-                              base::WallTime now, const Leave& leave);
   void take_commanded(actors::DeferredValues& values, const Values& found, base::WallTime now,
                       const Leave& leave);
   [[nodiscard]] std::string folder() const { return folder_of(incarnation_); }

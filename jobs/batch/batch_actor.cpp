@@ -285,9 +285,8 @@ actors::Task<std::vector<BatchNews>> BatchActor::follow_all(std::vector<std::str
           find<actors::Protocol<FollowBatch>>(control::batch_prefix + ids[all.size() + asks.size()])
               .ask(request, neighbour_answer_time));
     }
-    auto asking = std::move(asks.front());
+    auto told = co_await std::move(asks.front());
     asks.pop_front();
-    auto told = co_await std::move(asking);
     const std::string& id = ids[all.size()];
     if (told.ok()) {
       all.push_back({id, std::move(told).value()});

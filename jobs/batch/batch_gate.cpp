@@ -43,17 +43,14 @@ bool BatchGate::takes(const BatchNews& news) const {
 }
 
 bool BatchGate::note(const BatchNews& news, bool is_over, base::WallTime now) {
-  if (!follows(news.id)) {
-    return false;
-  }
   const BatchStanding& standing = news.standing;
-  const auto at =
-      static_cast<std::size_t>(std::ranges::lower_bound(plan.after, news.id) - plan.after.begin());
-  keeps_others = keeps_others || standing.is_expiring;
+  keeps_others = keeps_others || (standing.is_expiring && follows(news.id));
   // News may overtake each other, and old ones must not open the gate or keep it shut.
   if (!takes(news)) {
     return false;
   }
+  const auto at =
+      static_cast<std::size_t>(std::ranges::lower_bound(plan.after, news.id) - plan.after.begin());
   // Each cancel counts once, or this batch could not be retried before that one.
   const bool is_new_cancel =
       standing.state == AwaitedState::cancelled && standing.cancelled_in > rounds[at];

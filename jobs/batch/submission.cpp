@@ -50,8 +50,7 @@ struct SubmitCursor {
     const std::size_t count = !std::equal(first, first + forms, first + forms) ? hashes.size()
                               : !std::equal(first + 1, first + forms, first)   ? forms
                                                                                : 1;
-    return count == 1 ? Submission{size, *first}.text()
-                      : fmt::format("{}-{:x}", size, fmt::join(first, first + count, "-"));
+    return fmt::format("{}-{:x}", size, fmt::join(first, first + count, "-"));
   }
 };
 

@@ -30,17 +30,16 @@ actors::Task<bool> is_submitter_cancelled(actors::ActorSystem& system, std::stri
   const auto of_batch = actors::BatchJobId::parse(job);
   if (!of_batch) {
     const control::OutlineWork question{job};
-    auto asking = ask_about_submitter(system, control::actor_name, question, submitter_survey_time);
-    const auto told = co_await std::move(asking);
+    const auto told =
+        co_await ask_about_submitter(system, control::actor_name, question, submitter_survey_time);
     co_return told.ok() && is_cancelled(told->job.value_or(control::JobStatus{}));
   }
   const std::string batch = of_batch->batch;
   // A batch that asked itself would wait for its own mailbox.
   if (batch != id && batch.size() <= control::batch_id_bytes_max) {
     const IsRunCancelled question{of_batch->index};
-    auto asking =
-        ask_about_submitter(system, control::batch_prefix + batch, question, submitter_answer_time);
-    const auto told = co_await std::move(asking);
+    const auto told = co_await ask_about_submitter(system, control::batch_prefix + batch, question,
+                                                   submitter_answer_time);
     if (told.ok()) {
       co_return told.value();
     }
@@ -48,8 +47,8 @@ actors::Task<bool> is_submitter_cancelled(actors::ActorSystem& system, std::stri
   // A list costs more, but needs no handler of the batch, and falls back on the store.
   const control::ListWork question{.filter = {.running = true, .batch = batch},
                                    .limit = control::work_rows_max};
-  auto asking = ask_about_submitter(system, control::actor_name, question, submitter_survey_time);
-  const auto told = co_await std::move(asking);
+  const auto told =
+      co_await ask_about_submitter(system, control::actor_name, question, submitter_survey_time);
   const auto is_it = [&job](const control::WorkRow& row) {
     return row.job == job && row.is_cancelled;
   };
