@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -36,13 +37,14 @@ actors::CronTimes checked_times(const control::SetSchedule& m) {
   return std::move(times).value();
 }
 
+std::size_t bytes_of_messages(const std::vector<base::Bytes>& messages) {
+  return std::ranges::fold_left(messages | std::views::transform(std::ranges::size), 0UZ,
+                                std::plus{});
+}
+
 /// Whole floats become integers if the messages would be too large otherwise.
 control::SetSchedule fitted_schedule(control::SetSchedule command) {
-  std::size_t bytes = 0;
-  for (const base::Bytes& message : command.messages) {
-    bytes += message.size();
-  }
-  if (bytes > control::schedule_bytes_max) {
+  if (bytes_of_messages(command.messages) > control::schedule_bytes_max) {
     for (base::Bytes& message : command.messages) {
       message = base::without_whole_floats(message);
     }
@@ -79,10 +81,7 @@ void check_occurrence(const ScheduleFields& schedule, base::WallTime now) {
   if (messages.empty()) {
     throw actors::Refusal{"a schedule needs at least one message", base::Errc::invalid_argument};
   }
-  std::size_t bytes = 0;
-  for (const base::Bytes& message : messages) {
-    bytes += message.size();
-  }
+  const std::size_t bytes = bytes_of_messages(messages);
   if (messages.size() > control::batch_part_messages || bytes > control::schedule_bytes_max) {
     throw actors::Refusal{
         fmt::format("a schedule may have {} messages of {} bytes together, and this one has {} of "
@@ -175,9 +174,7 @@ control::ScheduleMessages ScheduleActor::on(const control::ReadSchedule& m) {
 
 actors::Task<control::ScheduleChanged> ScheduleActor::on(control::RunSchedule m) {
   require(m.to, m.message);
-  auto checking =
-      check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
-  co_await std::move(checking);
+  co_await check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
   if (const ScheduleFields::Run* const open = fields_.open_run();
       open != nullptr && !terms_.options.overlaps) {
     throw actors::Refusal{
@@ -257,9 +254,7 @@ void ScheduleActor::follow_clock() {
 actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
   const std::string told = fields_.open_run() != nullptr ? fields_.open_run()->shown.batch : "";
   const bool is_run_ending = co_await give_up_failing_run();
-  auto checking =
-      check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
-  co_await std::move(checking);
+  co_await check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
   follow_clock();
   const base::WallTime now = wall_now();
   if (!course_.next) {

@@ -1,9 +1,9 @@
 #include "jobs/schedule/schedule_fields.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
+#include <format>
+#include <ranges>
 #include <utility>
 
 #include "base/check.hpp"
@@ -47,10 +47,8 @@ void add_passed(ScheduleFields::Course& course, const actors::CronTimes& times,
     const auto gap = [due](auto at) {
       return (at - 1)->last == due ? base::Duration::max() : at->first - (at - 1)->last;
     };
-    auto nearest = spans.begin() + 1;
-    for (auto at = nearest; at != spans.end(); ++at) {
-      nearest = gap(at) < gap(nearest) ? at : nearest;
-    }
+    const auto nearest =
+        std::ranges::min(std::views::iota(spans.begin() + 1, spans.end()), {}, gap);
     (nearest - 1)->last = nearest->last;
     spans.erase(nearest);
   }
@@ -179,17 +177,10 @@ const ScheduleFields::Run* ScheduleFields::open_run() const {
 }
 
 std::string ScheduleFields::batch_id(base::WallTime due, bool is_run_by_operator) const {
-  using std::chrono::floor;
-  const auto day = floor<std::chrono::days>(due);
-  const std::chrono::year_month_day date{day};
-  const std::chrono::hh_mm_ss time{floor<std::chrono::milliseconds>(due - day)};
-  std::string id = fmt::format("schedule/{}/{:04}-{:02}-{:02}T{:02}:{:02}", course.name,
-                               int{date.year()}, unsigned{date.month()}, unsigned{date.day()},
-                               time.hours().count(), time.minutes().count());
-  if (is_run_by_operator) {
-    id += fmt::format(":{:02}.{:03}", time.seconds().count(), time.subseconds().count());
-  }
-  return id + 'Z';
+  // Not by fmt, whose release 9 writes a time in the local zone.
+  const auto time = std::chrono::floor<std::chrono::milliseconds>(due);
+  return is_run_by_operator ? std::format("schedule/{}/{:%FT%T}Z", course.name, time)
+                            : std::format("schedule/{}/{:%FT%R}Z", course.name, time);
 }
 
 control::PlanBatch ScheduleFields::batch_at(base::WallTime due) const {
