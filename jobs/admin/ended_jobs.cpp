@@ -225,9 +225,8 @@ EndedJobsPage::Step EndedJobsPage::read_notes() {
       continue;
     }
     if (note.content.is_of_batch()) {
-      if (auto listed = co_await read_batch(note.order, note.content.id, true); !listed.ok()) {
-        co_return listed;
-      }
+      const auto listed = co_await read_batch(note.order, note.content.id, true);
+      TROUPE_CO_RETURN_IF_ERROR(listed);
     } else {
       take_job(note.content);
       cursor_ = {Source::histories, note.order};
@@ -241,19 +240,6 @@ EndedJobsPage::Step EndedJobsPage::read_notes() {
     cursor_ = {Source::marks};
   } else if (!has_more) {
     cursor_ = {filter_.wants_trouble() ? Source::none : Source::all_batches};
-  }
-  co_return base::Result<void>{};
-}
-
-EndedJobsPage::Step EndedJobsPage::read_noted_ids(std::string pool) {
-  const HistoryQuery query{
-      pool, {actors::FailureNote::Shelf::failed_batches}, {}, actors::FailureNote::shelf_notes_max};
-  const auto page = co_await read_histories(store_, query);
-  TROUPE_CO_RETURN_IF_ERROR(page);
-  noted_pool_ = std::move(pool);
-  noted_ids_.clear();
-  for (const HistoryNote& note : page->notes) {
-    noted_ids_.insert(note.content.id);
   }
   co_return base::Result<void>{};
 }
@@ -273,8 +259,16 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
     co_return base::Result<void>{};
   }
   if (const std::string& pool = marks->front().mark.pool; pool != noted_pool_) {
-    if (auto noted = co_await read_noted_ids(pool); !noted.ok()) {
-      co_return noted;
+    const HistoryQuery query{pool,
+                             {actors::FailureNote::Shelf::failed_batches},
+                             {},
+                             actors::FailureNote::shelf_notes_max};
+    const auto noted = co_await read_histories(store_, query);
+    TROUPE_CO_RETURN_IF_ERROR(noted);
+    noted_pool_ = pool;
+    noted_ids_.clear();
+    for (const HistoryNote& note : noted->notes) {
+      noted_ids_.insert(note.content.id);
     }
   }
   std::vector<std::string> ids;
@@ -298,9 +292,8 @@ EndedJobsPage::Step EndedJobsPage::read_marks() {
     position.pass(found, is_open);
     if (is_read && (is_open ? skips_open_ : !noted_ids_.contains(id)) &&
         listed_.insert(id).second) {
-      auto listing =
-          list_batch(cursor_text(base::to_wire(position)), std::move(at->second).value());
-      auto listed = co_await std::move(listing);
+      auto listed =
+          co_await list_batch(cursor_text(base::to_wire(position)), std::move(at->second).value());
       if (!listed.ok() || is_full()) {
         co_return listed;
       }
@@ -356,8 +349,7 @@ EndedJobsPage::Step EndedJobsPage::read_batch(std::string key, std::string id, b
   }
   // One that was retried since its note has come with the open ones.
   if (!batch.ok() || (is_noted && batch->status.open() > 0) || !listed_.insert(id).second) {
-    cursor_ = {cursor_.source, std::move(key)};
-    co_return base::Result<void>{};
+    batch = BatchFields{};  // the cursor only passes it
   }
   co_return co_await list_batch(std::move(key), std::move(batch).value());
 }

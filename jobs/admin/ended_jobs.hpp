@@ -57,7 +57,6 @@ class EndedJobsPage {
   [[nodiscard]] Step read_open_batches();
   [[nodiscard]] Step read_notes();
   [[nodiscard]] Step read_marks();
-  [[nodiscard]] Step read_noted_ids(std::string pool);
   [[nodiscard]] Step read_all_batches();
   [[nodiscard]] Step read_batch(std::string key, std::string id, bool is_noted);
   [[nodiscard]] Step list_batch(std::string key, BatchFields batch);

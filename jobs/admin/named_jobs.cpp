@@ -94,9 +94,8 @@ actors::Task<base::Result<NamedJob>> find_named_job(const StoredValues& store,
   // Then the store knows all, and the batch need not wake.
   if (batch->status.open() == 0) {
     JobLookup lookup{*batch, id.index};
-    if (const auto served = co_await store.serve(id.batch, lookup); !served.ok()) {
-      co_return served.error();
-    }
+    const auto served = co_await store.serve(id.batch, lookup);
+    TROUPE_CO_RETURN_IF_ERROR(served);
     if (JobLookup::Found found = lookup.take_found();
         found.location != JobLookup::Location::unknown) {
       status = std::move(found.job);

@@ -139,8 +139,7 @@ actors::Task<> ScatterGather::ask_nodes(ScanWork request) {
 /// Those that may have selected work, and that no node has visited: they sleep, or are busy, or
 /// their node does not answer.
 actors::Task<StoredSenders> ScatterGather::list_other_senders(const StoredValues& store) {
-  const WorkSelection& selection = selection_;
-  const ScanWork& request = selection.request();
+  const ScanWork& request = selection_.request();
   std::shared_ptr<const StoredSenders> all = listed_.senders.lock();
   if (!request.filter.ids.empty()) {
     StoredSenders named;
@@ -155,7 +154,7 @@ actors::Task<StoredSenders> ScatterGather::list_other_senders(const StoredValues
   } else if (!all || request.after.empty() || listed_.filter != request.filter ||
              listed_.sleeping_max != request.sleeping_max) {
     auto listed = co_await list_stored_senders(
-        store, selection.due_until(), request.filter.sender_prefix(), request.sleeping_max);
+        store, selection_.due_until(), request.filter.sender_prefix(), request.sleeping_max);
     if (!listed.ok()) {
       unknown_.push_back("the store has not told the work of sleeping or busy senders: " +
                          listed.error().context);
@@ -177,12 +176,12 @@ actors::Task<StoredSenders> ScatterGather::list_other_senders(const StoredValues
   stored_ = all;
   StoredSenders others;
   auto at = std::ranges::partition_point(
-      *all, [&](const auto& sender) { return selection.is_before_page(sender.name); });
+      *all, [&](const auto& sender) { return selection_.is_before_page(sender.name); });
   for (; at != all->end() && findings_.wants_sender(at->name); ++at) {
     const StoredSender& sender = *at;
-    if (selection.wants_sender(sender.name) && !has_visited(sender.name) &&
-        ((sender.may_have_outbox && selection.wants_outbox()) ||
-         selection.wants_reminders_of(sender.name))) {
+    if (selection_.wants_sender(sender.name) && !has_visited(sender.name) &&
+        ((sender.may_have_outbox && selection_.wants_outbox()) ||
+         selection_.wants_reminders_of(sender.name))) {
       others.push_back(sender);
     }
   }

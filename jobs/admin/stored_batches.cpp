@@ -199,9 +199,8 @@ actors::Task<base::Result<BatchesById>> read_batches(const StoredValues& store,
       all.emplace(batch_id_of(row.name), std::move(batch));
     }
   };
-  if (const auto read = co_await read_each_batch(store, std::move(ids), add); !read.ok()) {
-    co_return read.error();
-  }
+  const auto read = co_await read_each_batch(store, std::move(ids), add);
+  TROUPE_CO_RETURN_IF_ERROR(read);
   co_return all;
 }
 

@@ -72,11 +72,8 @@ actors::Task<base::Result<BatchFields>> StoredValues::batch(std::string id) cons
   if (!state.ok()) {
     co_return state.error().code == base::Errc::not_found ? absent : state.error();
   }
-  if (state->fields.empty()) {
-    co_return absent;
-  }
   auto fields = base::from_wire<BatchFields>(state->fields);
-  if (fields.ok() && fields->status.id.empty()) {
+  if (state->fields.empty() || (fields.ok() && fields->status.id.empty())) {
     co_return absent;
   }
   co_return fields;

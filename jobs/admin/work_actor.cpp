@@ -171,8 +171,8 @@ actors::Task<control::JobOutput> WorkActor::on(control::ReadOutput request) {
     }
     absence = refusal;
   }
-  auto gathering = gather_output(desk_->view().peers, std::move(job), request, system().clock());
-  control::JobOutput output = co_await std::move(gathering);
+  control::JobOutput output =
+      co_await gather_output(desk_->view().peers, std::move(job), request, system().clock());
   if (absence && request.after.empty() && output.parts.empty()) {
     throw actors::Refusal{*absence};
   }
@@ -257,8 +257,8 @@ actors::Task<control::ScheduleList> WorkActor::on(control::ListSchedules request
 
 actors::Task<ScanResult> WorkActor::on(ScanWork request) {
   check_scan(request);
-  auto scanning = scan_awake_senders(system(), awake_, std::move(request), desk_->view().has_store);
-  co_return co_await std::move(scanning);
+  co_return co_await scan_awake_senders(system(), awake_, std::move(request),
+                                        desk_->view().has_store);
 }
 
 actors::Task<> WorkActor::on(LimitedRequest request, actors::ReplyTo<void> reply) {
@@ -300,9 +300,8 @@ actors::Task<control::JobOutput> WorkActor::read_own(control::ReadOutput request
   // With these two, it gets no output of an expired batch that had the same id (G13).
   request.to = details.row.receiver;
   request.message = details.row.message;
-  auto gathering =
-      gather_output(desk_->view().peers, std::move(*details.job), request, system().clock());
-  co_return co_await std::move(gathering);
+  co_return co_await gather_output(desk_->view().peers, std::move(*details.job), request,
+                                   system().clock());
 }
 
 actors::Task<control::WorkChanged> WorkActor::change_own(const LimitedRequest& limits) {
@@ -445,8 +444,8 @@ actors::Task<std::optional<control::WorkDetails>> WorkActor::show_open(
     std::string id, std::vector<std::string>& unknown) {
   ScanWork scan{.limit = 1, .wait_ms = store_wait_default_ms};
   scan.filter.ids.push_back(std::move(id));
-  auto surveying = ScatterGather::run(system(), desk_->view(), listed_, std::move(scan));
-  ScanResult result = co_await std::move(surveying);
+  ScanResult result =
+      co_await ScatterGather::run(system(), desk_->view(), listed_, std::move(scan));
   control::WorkPage& page = result.page;
   if (page.rows.empty()) {
     std::ranges::move(page.unknown, std::back_inserter(unknown));
