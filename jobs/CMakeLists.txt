@@ -1,6 +1,6 @@
 troupe_module(jobs PART_OF node
   HEADERS
-    admin/awake_senders.hpp admin/batch_changes.hpp admin/batch_match.hpp admin/blocked_batches.hpp
+    admin/awake_senders.hpp admin/batch_changes.hpp admin/batch_match.hpp
     admin/ended_jobs.hpp admin/failed_jobs_step.hpp admin/job_output.hpp admin/job_views.hpp
     admin/mark_walk.hpp admin/named_jobs.hpp admin/output_cursor.hpp
     admin/queue_counts.hpp admin/stored_batches.hpp
@@ -22,7 +22,7 @@ troupe_module(jobs PART_OF node
     schedule/schedule_actor.hpp schedule/schedule_checker.hpp schedule/schedule_fields.hpp
     schedule/schedule_sweep.hpp schedule/schedule_watch.hpp
   SOURCES
-    admin/awake_senders.cpp admin/batch_changes.cpp admin/batch_match.cpp admin/blocked_batches.cpp
+    admin/awake_senders.cpp admin/batch_changes.cpp admin/batch_match.cpp
     admin/ended_jobs.cpp admin/failed_jobs_step.cpp admin/job_output.cpp admin/job_views.cpp
     admin/mark_walk.cpp admin/named_jobs.cpp admin/output_cursor.cpp
     admin/queue_counts.cpp admin/stored_batches.cpp admin/stored_histories.cpp

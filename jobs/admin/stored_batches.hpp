@@ -18,6 +18,9 @@ namespace troupe::node {
     const StoredValues& store, control::ListBatches request);
 [[nodiscard]] actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
     StoredValues store, control::ListSchedules request);
+/// At the deadline, the page ends where it is. Throws Refusal for a wrong cursor.
+[[nodiscard]] actors::Task<base::Result<control::BlockedBatches>> list_blocked_batches(
+    const StoredValues& store, control::ListBlockedBatches request);
 /// See control::ListBatches::is_overview.
 [[nodiscard]] actors::Task<base::Result<control::BatchList>> overview_of_batches(
     const StoredValues& store, std::string prefix);

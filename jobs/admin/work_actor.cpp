@@ -14,7 +14,6 @@
 #include "base/json/json_payload.hpp"
 #include "base/text/characters.hpp"
 #include "jobs/admin/batch_changes.hpp"
-#include "jobs/admin/blocked_batches.hpp"
 #include "jobs/admin/ended_jobs.hpp"
 #include "jobs/admin/failed_jobs_step.hpp"
 #include "jobs/admin/job_output.hpp"
