@@ -253,13 +253,11 @@ FailedJobsStep::Step FailedJobsStep::go_on_with_batch() {
     co_return base::Result<void>{};
   }
   auto retried = co_await retry_listed_jobs();
-  if (retried.ok() || (retried.error().code != base::Errc::malformed &&
-                       retried.error().code != base::Errc::not_found)) {
-    co_return retried;
-  }
   // One damaged batch must not keep the retry from all others.
-  if (retried.error().code == base::Errc::malformed) {
+  if (!retried.ok() && retried.error().code == base::Errc::malformed) {
     note_miss(cursor_.batch.id, retried.error().context);
+  } else if (retried.ok() || retried.error().code != base::Errc::not_found) {
+    co_return retried;
   }
   note_seen(0, true);
   co_return base::Result<void>{};

@@ -266,26 +266,25 @@ actors::Task<> ScatterGather::count_paged_jobs() {
 }
 
 actors::Task<> ScatterGather::change_other_senders() {
-  std::vector<std::string>& left = to_wake_;
-  while (!left.empty() && now() < deadline_) {
+  while (!to_wake_.empty() && now() < deadline_) {
     const auto batch_end =
-        left.begin() + std::min<std::ptrdiff_t>(std::ssize(left), woken_at_once_max);
+        to_wake_.begin() + std::min<std::ptrdiff_t>(std::ssize(to_wake_), woken_at_once_max);
     ScanWork request = selection_.request();
-    request.senders.assign(left.begin(), batch_end);
+    request.senders.assign(to_wake_.begin(), batch_end);
     std::ranges::sort(request.senders);
     request.wait_ms = static_cast<std::uint32_t>((deadline_ - now()) / milliseconds{1});
     co_await ask_nodes(request);
     const std::size_t done =
-        std::erase_if(left, [&](const std::string& name) { return has_visited(name); });
+        std::erase_if(to_wake_, [&](const std::string& name) { return has_visited(name); });
     if (done == 0) {
       actors::detail::Pause pause{waking_interval};
       co_await pause;
     }
   }
-  if (!left.empty()) {
+  if (!to_wake_.empty()) {
     unknown_.push_back(fmt::format(
         "senders that are busy or did not start, so their work may be unchanged: {}, such as '{}'",
-        left.size(), left.front()));
+        to_wake_.size(), to_wake_.front()));
   }
 }
 

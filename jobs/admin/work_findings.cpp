@@ -78,9 +78,7 @@ bool WorkFindings::offer(const WorkId& id, control::WorkRow row) {
     }
     count_change(id, row);
   }
-  if (!end_ || id <= *end_) {
-    keep(id, std::move(row));
-  }
+  keep(id, std::move(row));
   return true;
 }
 
@@ -110,6 +108,9 @@ void WorkFindings::end_at(const WorkId& id) {
 }
 
 void WorkFindings::keep(WorkId id, control::WorkRow row) {
+  if (end_ && id > *end_) {
+    return;
+  }
   rows_.emplace_back(std::move(id), std::move(row));
   // The first cut comes early, so that senders learn where the page ends.
   if (rows_.size() > selection_->request().limit * std::size_t{end_ ? 2U : 1U}) {
@@ -255,9 +256,7 @@ void WorkFindings::add(WorkFindings&& other) {
     end_at(*other.end_);
   }
   for (auto& [id, row] : other.rows_) {
-    if (!end_ || id <= *end_) {
-      keep(std::move(id), std::move(row));
-    }
+    keep(std::move(id), std::move(row));
   }
   for (const auto& [key, total] : other.totals_) {
     add_total(total);
@@ -273,7 +272,7 @@ void WorkFindings::add(ScanResult other) {
     end_at(*end);
   }
   for (control::WorkRow& row : other.page.rows) {
-    if (auto id = WorkId::parse(row.id); id && (!end_ || *id <= *end_)) {
+    if (auto id = WorkId::parse(row.id)) {
       keep(std::move(*id), std::move(row));
     }
   }
