@@ -28,7 +28,7 @@ PoolRule PoolRules::of(std::string_view pool) const {
   }
   const base::MutexLock lock{mutex_};
   std::string name{pool};
-  for (std::size_t end = pool.size(); end > 0;) {
+  for (std::size_t end = pool.size(); end > 0 && end != std::string_view::npos;) {
     if (const auto found = rules_.find(name); found != rules_.end()) {
       const PoolRule& wider = found->second;
       rule = {rule.paused_since ? rule.paused_since : wider.paused_since,
@@ -36,9 +36,6 @@ PoolRule PoolRules::of(std::string_view pool) const {
               rule.per_second ? rule.per_second : wider.per_second};
     }
     end = pool.rfind('/', end - 1);
-    if (end == std::string_view::npos) {
-      break;
-    }
     name.assign(pool.substr(0, end + 1)).push_back('*');
   }
   return rule;
