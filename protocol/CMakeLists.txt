@@ -1,6 +1,6 @@
 troupe_module(protocol PART_OF node
   HEADERS
-    batch_protocol.hpp control_protocol.hpp count_frames.hpp failed_request.hpp lost_ask.hpp
+    batch_protocol.hpp control_protocol.hpp failed_request.hpp lost_ask.hpp
     permissions.hpp stream_protocol.hpp turned_away.hpp watch_protocol.hpp witness_protocol.hpp
     work_protocol.hpp batch_messages.hpp audit_log.hpp limited_request.hpp operation.hpp
     job_options.hpp

@@ -705,4 +705,11 @@ struct Health {
 };
 
 }  // namespace control
+
+/// Asks the actor that stands for a client how many frames its node has got from that client.
+struct CountFrames {
+  using Reply = std::uint64_t;
+  TROUPE_MESSAGE(CountFrames)
+};
+
 }  // namespace troupe::node

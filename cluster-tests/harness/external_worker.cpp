@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "actors/system/system_core.hpp"
-#include "protocol/count_frames.hpp"
 
 namespace troupe::harness {
 

@@ -10,7 +10,6 @@
 #include "node/routing/peer/stream_check.hpp"
 #include "node/routing/peer/stream_grants.hpp"
 #include "protocol/control_protocol.hpp"
-#include "protocol/count_frames.hpp"
 #include "protocol/stream_protocol.hpp"
 #include "protocol/turned_away.hpp"
 
