@@ -415,9 +415,7 @@ base::Result<void> Node::start() {
 
 base::Result<void> Node::load_plugins() {
   for (const std::string& path : core_->config().plugins) {
-    if (auto loaded = load_plugin(path, kinds()); !loaded.ok()) {
-      return loaded;
-    }
+    TROUPE_RETURN_IF_ERROR(load_plugin(path, kinds()));
   }
   return {};
 }
@@ -426,12 +424,8 @@ base::Result<void> Node::start_now() {
   if (idle_ && core_->config().check_states > 0) {
     check_states_and_exit();
   }
-  if (!usable_.ok()) {
-    return usable_;
-  }
-  if (auto loaded = load_plugins(); !loaded.ok()) {
-    return loaded;
-  }
+  TROUPE_RETURN_IF_ERROR(usable_);
+  TROUPE_RETURN_IF_ERROR(load_plugins());
   if (idle_) {
     return Error{Errc::refused,
                  "this process is a worker of '" + OwnProgram::get().order()->pool +
@@ -442,9 +436,7 @@ base::Result<void> Node::start_now() {
   for (const auto& [name, pool] : core_->config().pools) {
     const std::stop_token stop = real_ ? real_->child_stop.get_token() : std::stop_token{};
     const auto access = real_ ? real_->access : nullptr;
-    if (auto hosted = CommandWorker::host(kinds(), name, pool, stop, access); !hosted.ok()) {
-      return hosted;
-    }
+    TROUPE_RETURN_IF_ERROR(CommandWorker::host(kinds(), name, pool, stop, access));
   }
   return real_ ? start_real() : core_->start();
 }
@@ -454,9 +446,7 @@ base::Result<void> Node::open_store() {
   bool has_work_to_keep = real_->spawns_stored;
   for (const auto& kind : kinds().all()) {
     // The kinds of the demo have come before the node knew that it has no store.
-    if (auto checked = kinds().check_store_for(kind->name, *kind->type); !checked.ok()) {
-      return checked;
-    }
+    TROUPE_RETURN_IF_ERROR(kinds().check_store_for(kind->name, *kind->type));
     has_work_to_keep |= kind->type->state != nullptr || kind->options.workers > 0;
   }
   const ClusterStore::Options options =
@@ -473,9 +463,7 @@ base::Result<void> Node::open_store() {
 }
 
 base::Result<void> Node::start_real() {
-  if (auto opened = open_store(); !opened.ok()) {
-    return opened;
-  }
+  TROUPE_RETURN_IF_ERROR(open_store());
   Real& real = *real_;
   const base::BlockedSignals for_new_threads{!core_->config().handle_signals};
   real.thread = std::make_unique<ClusterThread>([this] { return core_->step(); }, real.clock);
@@ -618,9 +606,7 @@ void Node::when_left(std::function<void()> wake) {
 }
 
 base::Result<void> Node::wait_until_ready(base::WaitTime timeout) {
-  if (auto started = start(); !started.ok()) {
-    return started;
-  }
+  TROUPE_RETURN_IF_ERROR(start());
   if (actors::Simulation* const simulation = actors::Simulation::of(system().core())) {
     const auto is_over = [this] { return core_->wait_ready({}); };
     auto waited = simulation->wait(system().core(), "wait_until_ready()", is_over, timeout);
@@ -680,13 +666,9 @@ actors::AnyRef self_of(actors::ActorSystem& system, base::ActorId actor, const s
 base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
                                                actors::ActorFactory factory,
                                                actors::SpawnOptions options, bool may_respawn) {
-  if (auto checked = actors::check_spawn(options); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(actors::check_spawn(options));
   if (options.name.empty()) {
-    if (auto started = start(); !started.ok()) {
-      return started.error();
-    }
+    TROUPE_RETURN_IF_ERROR(start());
     return system().spawn_any(type, std::move(factory), std::move(options), nullptr);
   }
   actors::Simulation* const simulation = actors::Simulation::of(system().core());
@@ -698,12 +680,8 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   if (real_ && type.state != nullptr) {
     real_->spawns_stored = true;
   }
-  if (auto ready = wait_until_ready(start_timeout); !ready.ok()) {
-    return ready.error();
-  }
-  if (auto checked = kinds().check_store_for(options.name, type); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(wait_until_ready(start_timeout));
+  TROUPE_RETURN_IF_ERROR(kinds().check_store_for(options.name, type));
   const std::string name = options.name;
   const auto done = std::make_shared<std::promise<base::Result<control::NameRow>>>();
   auto answer = done->get_future();
@@ -734,9 +712,7 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
     return Error{Errc::timed_out, "the node did not start '" + name + "' in time"};
   }
   const base::Result<control::NameRow> result = answer.get();
-  if (!result.ok()) {
-    return result.error();
-  }
+  TROUPE_RETURN_IF_ERROR(result);
   return result->node == id().name ? self_of(system(), {result->actor}, name)
                                    : find_any(name);  // this node leaves
 }
