@@ -27,7 +27,7 @@ troupe_module(node
     monitoring/load_rates.hpp
     migration/drain_phase.hpp migration/open_handlers.hpp migration/successors.hpp migration/last_mail.hpp
     migration/mail_rule.hpp migration/slot_keeper.hpp
-    monitoring/merging.hpp monitoring/metrics.hpp monitoring/node_watch.hpp
+    monitoring/metrics.hpp monitoring/node_watch.hpp
     monitoring/pool_health.hpp monitoring/queues.hpp monitoring/topic_clients.hpp
     monitoring/topic_listener.hpp monitoring/topic_ring.hpp monitoring/watch_actor.hpp
     monitoring/worker_load.hpp
@@ -79,7 +79,7 @@ troupe_module(node
     migration/failing_slots.cpp migration/last_mail.cpp
     migration/mail_rule.cpp migration/slot_keeper.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_rates.cpp
-    monitoring/merging.cpp monitoring/metrics.cpp monitoring/node_watch.cpp
+    monitoring/metrics.cpp monitoring/node_watch.cpp
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp
     monitoring/queues.cpp monitoring/span_exporter.cpp monitoring/topic_clients.cpp
     monitoring/topic_listener.cpp monitoring/topic_ring.cpp monitoring/watch_actor.cpp

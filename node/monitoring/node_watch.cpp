@@ -8,7 +8,6 @@
 #include "actors/system/observer.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
-#include "node/monitoring/merging.hpp"
 #include "node/monitoring/watch_actor.hpp"
 
 namespace troupe::node {

@@ -17,6 +17,9 @@
 
 namespace troupe::node {
 
+/// Events of so many milliseconds count as happening now.
+inline constexpr std::int64_t recent_ms = 10'000;
+
 [[nodiscard]] inline std::int64_t unix_ms(base::WallTime time) {
   return time.time_since_epoch() / std::chrono::milliseconds{1};
 }
