@@ -63,7 +63,7 @@ troupe_module(node
     config/pool_settings.cpp
     control/conditions.cpp control/control_actor.cpp control/health.cpp control/outbox_control.cpp
     control/handler_why.cpp
-    control/overload.cpp control/pool_why.cpp control/stash_why.cpp
+    control/overload.cpp control/pool_why.cpp
     control/state_control.cpp control/stream_relay.cpp control/tree_control.cpp control/why.cpp
     control/lost_nodes.cpp control/work.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/crews.cpp

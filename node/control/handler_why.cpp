@@ -5,8 +5,10 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "actors/activation.hpp"
+#include "actors/coroutine/channel.hpp"
 #include "actors/system/observer.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
@@ -17,12 +19,27 @@ namespace troupe::node {
 namespace {
 
 constexpr base::Duration handlers_turn_wait_max = std::chrono::milliseconds{100};
+constexpr base::Duration stash_turn_wait_max = std::chrono::milliseconds{200};
 constexpr base::Duration crash_shown_time = std::chrono::minutes{10};
 /// Longer than a worker waits for its restart by default.
 constexpr base::Duration restart_time = std::chrono::seconds{2};
 constexpr base::Duration deliveries_wait_max = std::chrono::seconds{1};
 constexpr std::uint32_t deliveries_store_wait_ms = 500;
 constexpr std::uint32_t sleeping_senders_read_max = 100;
+
+/// The backlogs of these local actors, in any order. It closes after `wait`, for a handler may not
+/// return.
+actors::Channel<actors::Activation::Backlog> ask_for_backlogs(actors::ActorSystem& system,
+                                                              const std::vector<base::ActorId>& all,
+                                                              base::Duration wait) {
+  actors::Channel<actors::Activation::Backlog> told{static_cast<std::uint32_t>(all.size())};
+  for (const base::ActorId actor : all) {
+    system.run_in_turn(actor,
+                       [told] { (void)told.try_send(actors::Activation::current().backlog()); });
+  }
+  (void)system.timers().add(system.clock().now() + wait, [told] { told.close(); });
+  return told;
+}
 
 bool has_own_handlers(const control::WhyReply& reply) {
   return !is_pool(reply) && !reply.where.name.starts_with("system/");
@@ -124,6 +141,44 @@ actors::Task<> add_failing_delivery(actors::AnyRef service, control::WhyReply& r
         tells_only_of_mailbox(reply) ? text + "; " + reply.verdict : reply.verdict + "; " + text;
     reply.state = tells_only_of_mailbox(reply) ? "failing" : reply.state;
   }
+}
+
+void Stashed::add(const Stashed& more) {
+  messages += more.messages;
+  oldest = oldest.empty() ? more.oldest : oldest;
+}
+
+actors::Task<Stashed> count_stashed(actors::ActorSystem& system, base::ActorId actor) {
+  Stashed sum;
+  std::vector<base::ActorId> next(actor ? 1 : 0, actor);
+  while (!next.empty()) {
+    const auto told = ask_for_backlogs(system, next, stash_turn_wait_max);
+    for (std::size_t left = std::exchange(next, {}).size(); left > 0; --left) {
+      const auto view = co_await told.receive();
+      if (view) {
+        sum.add({view->stashed, view->oldest_stashed});
+        next.insert(next.end(), view->workers.begin(), view->workers.end());
+      }
+    }
+  }
+  co_return sum;
+}
+
+void conclude_from_stash(control::WhyReply& reply, const Stashed& stashed) {
+  if (stashed.messages == 0) {
+    return;
+  }
+  const std::string text = fmt::format(
+      is_pool(reply)
+          ? fmt::runtime("messages in the stash of its workers: {}, such as {}; a worker "
+                         "gets no other message of the pool until it calls unstash_all()")
+          : fmt::runtime(
+                "messages in its stash: {}, the oldest is {}; they wait for "
+                "unstash_all(), and a stashed delivery holds back its sender's later ones"),
+      stashed.messages, stashed.oldest);
+  const bool is_cause = reply.state == "idle" || reply.state == "working";
+  reply.verdict = is_cause ? text : reply.verdict + "; " + text;
+  reply.state = is_cause ? "stashed" : reply.state;
 }
 
 }  // namespace troupe::node

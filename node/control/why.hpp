@@ -55,7 +55,7 @@ std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string&
 [[nodiscard]] actors::Task<> add_pool_jobs(actors::AnyRef service, const actors::PoolRules& rules,
                                            control::WhyReply& reply, bool is_surely_pool);
 
-// Messages in stashes: stash_why.cpp.
+// What an empty mailbox hides, such as a stash or a handler that waits: handler_why.cpp.
 
 struct Stashed {
   std::uint64_t messages = 0;
@@ -71,17 +71,10 @@ struct CountStashed {
   TROUPE_MESSAGE(CountStashed, pool)
 };
 
-/// The backlogs of these local actors, in any order. It closes after `wait`, for a handler may not
-/// return.
-[[nodiscard]] actors::Channel<actors::Activation::Backlog> ask_for_backlogs(
-    actors::ActorSystem& system, const std::vector<base::ActorId>& all, base::Duration wait);
-
 /// Looks at a local actor, or at the workers of a pool. Leaves out those whose handler does not
 /// return soon.
 [[nodiscard]] actors::Task<Stashed> count_stashed(actors::ActorSystem& system, base::ActorId actor);
 void conclude_from_stash(control::WhyReply& reply, const Stashed& stashed);
-
-// What an empty mailbox hides, handlers that wait or crash: handler_why.cpp.
 
 /// Adds the last crash on this node of the actor, or of a pool's worker, if it is recent.
 void add_crashes(control::WhyReply& reply, actors::ActorSystem& system);
