@@ -219,20 +219,8 @@ actors::ActorRef<ControlActor> ControlActor::peer(const std::string& node) const
   refuse(Errc::not_found, "no node '" + node + "' in the cluster");
 }
 
-std::vector<actors::ActorRef<ControlActor>> ControlActor::services() const {
-  std::vector<actors::ActorRef<ControlActor>> services;
-  for (const auto& member : live_members(*core_)) {
-    services.emplace_back(core_->control_of(member.id));
-  }
-  return services;
-}
-
-std::vector<std::string> ControlActor::node_names() const {
-  std::vector<std::string> names;
-  for (const auto& member : live_members(*core_)) {
-    names.push_back(member.id.name);
-  }
-  return names;
+std::vector<NodeWatch::Peer> ControlActor::peers() const {
+  return core_->watch().peers();
 }
 
 std::string ControlActor::other_holder(const std::string& name) const {
@@ -282,7 +270,7 @@ Task<control::ListReply> ControlActor::on(control::List message) {
     message.limit = message.limit == 0 ? listed_max : message.limit;
     co_return core_->hosting().list_actors(message);
   }
-  const auto nodes = node_names();
+  const auto nodes = peers();
   control::List part = message;
   part.here = true;
   // Names are spread evenly, so each node has about its share of a page.
@@ -298,7 +286,7 @@ Task<control::ListReply> ControlActor::on(control::List message) {
   std::set<std::string> paused;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (states[i].ok() && states[i].value().state == "paused") {
-      paused.insert(nodes[i]);
+      paused.insert(nodes[i].node.name);
     }
   }
   control::ListReply reply = merge_pages(std::move(pages), message.limit);

@@ -154,32 +154,30 @@ class ControlActor final : public actors::Actor {
   [[nodiscard]] actors::ActorRef<ControlActor> peer(const std::string& node) const;
   /// Adds what explain() does not see: how many workers serve a pool of clients on this node.
   actors::Task<> add_workers(control::WhyReply& reply);
-  /// This service on all living members, also here.
-  [[nodiscard]] std::vector<actors::ActorRef<ControlActor>> services() const;
+  /// All living members, also this one. They may change while a handler waits for ask_all().
+  [[nodiscard]] std::vector<NodeWatch::Peer> peers() const;
   /// Asks all of them. The results are in the same order.
   template <base::Message M>
   [[nodiscard]] auto ask_all(const M& message, base::Duration timeout = figures_timeout) const {
     std::vector<actors::Ask<actors::ReplyOf<M>>> asked;
-    for (const auto& service : services()) {
-      asked.push_back(service.ask(message, timeout));
+    for (const NodeWatch::Peer& each : peers()) {
+      asked.push_back(actors::ActorRef<actors::Protocol<M>>{each.control}.ask(message, timeout));
     }
     return actors::gather(std::move(asked));
   }
-  /// The nodes of services(). Call it before waiting for ask_all(): members change meanwhile.
-  [[nodiscard]] std::vector<std::string> node_names() const;
   /// Waits for ask_all(), which was just called. A node without a reply gets an empty one.
   template <class Reply>
   actors::Task<std::vector<Reply>> replies_of(
       actors::Task<std::vector<actors::AskResult<Reply>>> asking,
       std::vector<std::string>& unanswered) const {
-    const std::vector<std::string> nodes = node_names();
+    const auto nodes = peers();
     const auto told = co_await std::move(asking);
     std::vector<Reply> replies;
     for (std::size_t i = 0; i < nodes.size(); ++i) {
       replies.push_back(told[i].value_or({}));
       // A node that refuses has not joined, or has nothing to tell.
       if (!told[i].ok() && told[i].error().kind != actors::AskError::Kind::refusal) {
-        unanswered.push_back(nodes[i]);
+        unanswered.push_back(nodes[i].node.name);
       }
     }
     co_return replies;

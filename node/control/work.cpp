@@ -135,7 +135,7 @@ actors::Task<control::PoolSteered> ControlActor::on(control::SteerPool message) 
     base::log(base::LogLevel::info, "node", "an operator has changed the pool '{}': {}", pool,
               rule_text(result.after));
   }
-  const std::vector<std::string> nodes = node_names();
+  const auto nodes = peers();
   auto asking = ask_all(AwaitRules{stored->value()}, rules_wait_max + figures_timeout);
   result.is_known = kind != nullptr || !core_->hosting().host_of(pool).empty() ||
                     core_->cluster().find(pool) != nullptr;
@@ -148,7 +148,7 @@ actors::Task<control::PoolSteered> ControlActor::on(control::SteerPool message) 
   const auto answers = co_await std::move(asking);
   for (std::size_t at = 0; at < nodes.size(); ++at) {
     if (!answers[at].value_or(false)) {
-      result.unanswered.push_back(nodes[at]);
+      result.unanswered.push_back(nodes[at].node.name);
     }
   }
   if (!asking_load) {
