@@ -7,7 +7,6 @@
 #include "actors/actor_system.hpp"
 #include "actors/jobs/run_tracker.hpp"
 #include "node/routing/peer/peer_replies.hpp"
-#include "node/routing/peer/stream_check.hpp"
 #include "node/routing/peer/stream_grants.hpp"
 #include "protocol/control_protocol.hpp"
 #include "protocol/stream_protocol.hpp"

@@ -2,11 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <utility>
 
-#include "actors/message/envelope.hpp"
+#include "actors/actor_system.hpp"
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
@@ -52,5 +53,15 @@ class StreamGrants {
   std::set<Grant> older_ TROUPE_GUARDED_BY(mutex_);
   base::TimePoint newer_until_ TROUPE_GUARDED_BY(mutex_) = base::TimePoint::min();
 };
+
+/// The same text for each encoding of one stream's handle. Empty if these bytes are no handle.
+[[nodiscard]] std::string text_of_stream(base::ByteView body);
+
+/// Finds out whether the actor with this name declares a stream as its reply to this message. The
+/// bytes of a reply cannot tell, because an actor may repeat what a client has sent.
+///
+/// Calls `done` once, on any thread, unless the system ends first.
+void check_reply_is_stream(actors::ActorSystem& system, std::string name, std::uint32_t type,
+                           const std::function<void(bool)>& done);
 
 }  // namespace troupe::node
