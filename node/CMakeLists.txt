@@ -45,7 +45,7 @@ troupe_module(node
     routing/peer/brief_flows.hpp routing/peer/client_asks.hpp routing/peer/given_up_requests.hpp
     routing/peer/inflow.hpp routing/peer/known_types.hpp routing/peer/late_messages.hpp
     routing/peer/open_asks.hpp routing/peer/peer_replies.hpp routing/peer/peer_watches.hpp
-    routing/peer/request_use.hpp routing/peer/room_waits.hpp routing/peer/rounded_values.hpp
+    routing/peer/room_waits.hpp routing/peer/rounded_values.hpp
     routing/peer/stream_grants.hpp
     sleep/evictor.hpp sleep/expirer.hpp sleep/memory_meter.hpp sleep/queued_senders.hpp
     sleep/sleeper_queues.hpp sleep/waiting_lists.hpp sleep/wake_pacer.hpp sleep/waker.hpp
@@ -97,7 +97,7 @@ troupe_module(node
     routing/peer_table.cpp routing/remote_sink.cpp routing/router.cpp routing/unknown_names.cpp
     routing/peer/brief_flows.cpp routing/peer/client_asks.cpp routing/peer/inflow.cpp
     routing/peer/late_messages.cpp routing/peer/open_asks.cpp routing/peer/peer_replies.cpp
-    routing/peer/peer_watches.cpp routing/peer/request_use.cpp routing/peer/room_waits.cpp
+    routing/peer/peer_watches.cpp routing/peer/room_waits.cpp
     routing/peer/rounded_values.cpp routing/peer/stream_grants.cpp
     sleep/evictor.cpp sleep/expirer.cpp sleep/queued_senders.cpp sleep/sleeper_queues.cpp
     sleep/waiting_lists.cpp sleep/wake_pacer.cpp sleep/waker.cpp sleep/page_pacer.cpp

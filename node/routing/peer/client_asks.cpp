@@ -2,15 +2,19 @@
 
 #include <algorithm>
 #include <chrono>
+#include <unordered_map>
 #include <utility>
 
 #include "actors/actor_system.hpp"
 #include "actors/jobs/run_tracker.hpp"
 #include "node/routing/peer/peer_replies.hpp"
 #include "node/routing/peer/stream_grants.hpp"
+#include "protocol/batch_protocol.hpp"
 #include "protocol/control_protocol.hpp"
+#include "protocol/permissions.hpp"
 #include "protocol/stream_protocol.hpp"
 #include "protocol/turned_away.hpp"
+#include "protocol/watch_protocol.hpp"
 
 namespace troupe::node {
 
@@ -67,7 +71,40 @@ std::uint64_t reader_named_by(const actors::MessageBlock& reply) {
   return items.is_over ? 0 : items.reader;
 }
 
+using RequestUses = std::unordered_map<std::uint32_t, RequestUse>;
+
+template <class... Messages>
+void set_use(RequestUses& uses, RequestUse use) {
+  ((uses[base::fnv1a(Messages::troupe_message_name())] = use), ...);
+}
+
+RequestUses uses_at_services() {
+  using namespace control;
+  RequestUses uses;
+  for (const Permission& permission : control_permissions()) {
+    if (permission.role == transport::Role::observe) {
+      uses[base::fnv1a(permission.message)] = RequestUse::read;
+    }
+  }
+  set_use<Publish>(uses, RequestUse::message);
+  set_use<Listen, Events, ReadBatch, ReadBatchInOrder>(uses, RequestUse::wait);
+  set_use<Work>(uses, RequestUse::work);
+  set_use<ReadStream>(uses, RequestUse::stream);
+  set_use<Drain>(uses, RequestUse::drain);
+  return uses;
+}
+
 }  // namespace
+
+RequestUse use_of_request(std::string_view name, std::uint32_t type) {
+  if (!name.starts_with("system/")) {
+    return RequestUse::message;
+  }
+  // Never destroyed: a node may outlive the program's other statics.
+  static const RequestUses& uses = *new RequestUses{uses_at_services()};
+  const auto found = uses.find(type);
+  return found == uses.end() ? RequestUse::command : found->second;
+}
 
 base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, bool has_actor,
                                const ClientRequest& what) {

@@ -17,7 +17,6 @@
 #include "base/mutex.hpp"
 #include "base/number_map.hpp"
 #include "node/routing/peer/late_messages.hpp"
-#include "node/routing/peer/request_use.hpp"
 #include "transport/transport.hpp"
 
 namespace troupe::node {
@@ -30,6 +29,19 @@ enum class ClientIntake : std::uint8_t {
   no_messages,  ///< batches and the other services still serve
   no_orders,    ///< nor waits; workers only tell their results
 };
+
+/// What a client's request is for. It decides what a drain does with it.
+enum class RequestUse : std::uint8_t {
+  message,  ///< to a user's actor or topic
+  command,  ///< to a service, where it may change something, such as a submit
+  read,     ///< changes nothing, and an operator needs it to the end
+  wait,     ///< changes nothing, and its client always has one open
+  work,     ///< see control::Work
+  stream,   ///< see control::ReadStream
+  drain,    ///< its answer comes after the drain
+};
+
+[[nodiscard]] RequestUse use_of_request(std::string_view name, std::uint32_t type);
 
 struct ClientRequest {
   RequestUse use = RequestUse::message;
