@@ -263,7 +263,7 @@ bool Router::on_messages(const Source& from, const Recipient& recipient, base::R
 }
 
 /// Handles what is no message for an actor.
-bool Router::on_record(const Source& from, const base::Record& record) {
+bool Router::on_record(const Source& from, base::Record record) {
   if (from.sink == nullptr) {
     return on_unknown(from, record);  // clients send messages only
   }
@@ -276,24 +276,35 @@ bool Router::on_record(const Source& from, const base::Record& record) {
         return true;
       }
       return false;
-    case RecordKind::credit:
-    case RecordKind::done: return on_flow(from, record);
+    case RecordKind::credit:  // for what this node sends
+      if (base::Credit credit; record.take(credit)) {
+        from.link->hear(credit);
+        from.sink->waits().serve(credit.target);
+        return true;
+      }
+      return false;
+    case RecordKind::done:  // for what comes
+      if (std::uint64_t target = 0; record.take(target)) {
+        from.sink->inflow().done(target);
+        return true;
+      }
+      return false;
     case RecordKind::given_up: {
       base::ActorId request;
-      const bool is_valid = base::Record{record}.take(request.value);
+      const bool is_valid = record.take(request.value);
       from.sink->given_up().add(request);
       return is_valid;
     }
     case RecordKind::stopped: {
       base::ActorId actor;
-      const bool is_valid = base::Record{record}.take(actor.value);
+      const bool is_valid = record.take(actor.value);
       system_.activations().note_stop(from.sink->peer(), actor);
       return is_valid;
     }
     case RecordKind::stop: {
       base::ActorId actor;
       // A malformed record must end no actor, although it may begin with the number of one.
-      if (base::Record rest = record; !rest.take(actor.value) || !rest.content.empty()) {
+      if (!record.take(actor.value) || !record.content.empty()) {
         return false;
       }
       if (actors::MessageSink* const sink = system_.sink_of(actor);
@@ -311,22 +322,6 @@ bool Router::on_record(const Source& from, const base::Record& record) {
       return true;
     default: return on_unknown(from, record);
   }
-}
-
-/// Handles credit, which is for what this node sends, and done, which is for what comes.
-bool Router::on_flow(const Source& from, base::Record record) {
-  base::Credit credit;
-  std::uint64_t target = 0;
-  if (record.kind == RecordKind::credit && record.take(credit)) {
-    from.link->hear(credit);
-    from.sink->waits().serve(credit.target);
-    return true;
-  }
-  if (record.kind == RecordKind::done && record.take(target)) {
-    from.sink->inflow().done(target);
-    return true;
-  }
-  return false;
 }
 
 /// A record of a later version. Its size is known, so the next one can be read.

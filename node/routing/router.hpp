@@ -134,14 +134,13 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] actors::MessageSink* referred(const base::NodeId& node);
   void end_watches_of(RemoteSink& lost);
   // They return false if the record is malformed.
-  bool on_record(const Source& from, const base::Record& record);
+  bool on_record(const Source& from, base::Record record);
   bool on_message(const Source& from, const Recipient& recipient, const base::Record& record,
                   base::Duration clock_offset);
   /// Delivers the next message and those that follow it, and moves `rest` behind them. Returns false
   /// if the next one must be delivered alone.
   bool on_messages(const Source& from, const Recipient& recipient, base::Record next,
                    base::RecordReader& rest);
-  bool on_flow(const Source& from, base::Record record);
   bool on_watch(const Source& from, base::Record record);
   bool on_terminated(const Source& from, base::Record record);
   bool on_unknown(const Source& from, base::Record record);

@@ -14,12 +14,6 @@ using base::RecordKind;
 
 namespace {
 
-Outcome say_order(RecordKind kind, const PeerWatches::Pair& pair, transport::Link& link) {
-  base::Bytes record;
-  base::append_record(record, kind, {}, pair.watched.value, pair.watcher.value);
-  return link.send_notice(record);
-}
-
 /// Shortens a UTF-8 text. Never cuts inside a character.
 std::string cut_text(const std::string& text, std::size_t bytes_max) {
   std::size_t end = std::min(text.size(), bytes_max);
@@ -65,7 +59,9 @@ Outcome PeerWatches::say(Watches::value_type& entry, transport::Link& link) {
     return Outcome::accepted;
   }
   const RecordKind order = watch.is_wanted ? RecordKind::watch : RecordKind::unwatch;
-  const Outcome outcome = say_order(order, pair, link);
+  base::Bytes record;
+  base::append_record(record, order, {}, pair.watched.value, pair.watcher.value);
+  const Outcome outcome = link.send_notice(record);
   if (outcome == Outcome::accepted) {
     watch.is_told = watch.is_wanted;
   }
