@@ -184,7 +184,9 @@ bool NameCommands::pass_to_tree(const Command& command) {
       command(result);
     }
   };
-  trees_.stop(command.name, recorded, command.origin);
+  // The tree ends all below the name first.
+  claims_.note({.kind = registry::TreeEvent::Kind::stop, .name = command.name}, recorded,
+               command.origin);
   return true;
 }
 

@@ -231,11 +231,6 @@ bool TreeSupervisor::start(const std::string& name, const IsStarting& is_startin
   return true;
 }
 
-void TreeSupervisor::stop(const std::string& name, const Claims::Done& recorded,
-                          Claims::Origin origin) {
-  claims_.note({.kind = TreeEvent::Kind::stop, .name = name}, recorded, origin);
-}
-
 void TreeSupervisor::await_end(const std::string& name, const Claims::Done& done) {
   stopping_[name].push_back(done);
   reconcile_soon(name);
@@ -427,7 +422,13 @@ void TreeSupervisor::reconcile_soon() {
   if (!trees_.empty() && !std::exchange(will_reconcile_, true)) {
     loop_.post([this] {
       will_reconcile_ = false;
-      reconcile();
+      for (const auto& [record, current] : trees_) {
+        const Tree tree = current;  // what follows may change it
+        for (const TreeName& name : tree.names) {
+          reconcile_name(tree, name);
+        }
+      }
+      answer_stops();
     });
   }
 }
@@ -489,16 +490,6 @@ void TreeSupervisor::reconcile_slot(const std::string& slot) {
 
 void TreeSupervisor::reconcile_later(const std::string& name, base::Duration delay) {
   run_after(system_, delay, [this, name] { reconcile_soon(name); });
-}
-
-void TreeSupervisor::reconcile() {
-  for (const auto& [record, current] : trees_) {
-    const Tree tree = current;  // what follows may change it
-    for (const TreeName& name : tree.names) {
-      reconcile_name(tree, name);
-    }
-  }
-  answer_stops();
 }
 
 /// Ends the actors below a stopped name that messages have started.

@@ -45,9 +45,7 @@ class TreeSupervisor final : public Supervision, private HostingParts {
   using IsStarting = std::function<bool(const std::string&)>;
   bool start(const std::string& name, const IsStarting& is_starting, const Claims::Done& recorded,
              Claims::Origin origin = {});
-  /// Ends a name of a tree, and before it all below it.
-  void stop(const std::string& name, const Claims::Done& recorded, Claims::Origin origin = {});
-  /// After a recorded stop(): calls `done` when the name has ended, or was started again.
+  /// After a recorded stop: calls `done` when the name has ended, or was started again.
   void await_end(const std::string& name, const Claims::Done& done);
 
   /// Whether a tree has this name, or one below it.
@@ -113,7 +111,6 @@ class TreeSupervisor final : public Supervision, private HostingParts {
   [[nodiscard]] bool may_begin_now(const registry::TreeName& name);
   void reconcile_soon(const std::string& name);
   void reconcile_with_dependents(const std::string& name);
-  void reconcile();
   void update_barred(const registry::TreeChanged& change);
   void reconcile_name(const registry::Tree& tree, const registry::TreeName& name);
   void reconcile_unheld(const registry::Tree& tree, const registry::TreeName& name);
