@@ -116,8 +116,7 @@ Task<> Drainer::finish_handlers() {
     }
   });
   pacer_.choose([this](const std::string& kind) { return stays_open(kind); });
-  co_await pacer_.run(now() + ((actors_.deadline() - now()) / 2));
-  shut_slots();
+  co_await shut_slots_in_turns();
   // The others take this node for one that stays, and hand it senders whose jobs still run. So
   // the slots that arrive from now on work until it leaves.
   working_on_.merge(stored_kinds_of_leavers(kinds_, claims_.cluster().members()));
@@ -168,12 +167,12 @@ void Drainer::begin_handover() {
 /// Each slot goes to its next holder when its last actor has ended.
 Task<> Drainer::move_slots() {
   co_await tasks_.yield();  // the cluster's orders to close the slots come first
-  tasks_.spawn(pace_handover());
+  tasks_.spawn(shut_slots_in_turns());
   run_round();
   co_await run_rounds_until([this] { return catalog_.slots().empty(); });
 }
 
-Task<> Drainer::pace_handover() {
+Task<> Drainer::shut_slots_in_turns() {
   co_await pacer_.run(now() + ((actors_.deadline() - now()) / 2));
   shut_slots();
 }

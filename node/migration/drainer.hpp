@@ -49,7 +49,7 @@ class Drainer : private HostingParts {
   void shut_slots(const std::function<bool(const std::string& slot)>& is_spared = nullptr);
   [[nodiscard]] bool stays_open(const std::string& kind) const;
   Task<> move_slots();
-  Task<> pace_handover();
+  Task<> shut_slots_in_turns();
   Task<> run_rounds_until(std::function<bool()> is_done);
   void run_round();
   Task<> watch_jobs_of_leavers();
