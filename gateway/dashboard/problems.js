@@ -8,7 +8,7 @@ import { scheduleCard, scheduleListing } from "./work_schedules.js";
 /** @import { EventRow } from "./protocol.js" */
 
 const ROWS_MAX = 200;
-const RECENT_MS = 10_000; // as in node/monitoring/merging.hpp
+const RECENT_MS = 10_000; // as in node/monitoring/node_watch.hpp
 
 /**
  * What events with one cause share: their texts differ at most in numbers. Those about a node stay apart.
