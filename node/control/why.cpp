@@ -8,7 +8,6 @@
 #include "actors/actor_system.hpp"
 #include "actors/system/observer.hpp"
 #include "node/node_core.hpp"
-#include "node/monitoring/queues.hpp"
 
 namespace troupe::node {
 
@@ -80,8 +79,17 @@ std::string messages(std::int64_t count) {
 }  // namespace
 
 std::string awaited_name(NodeCore& core, base::ActorId actor) {
-  const base::ActorId awaited = core.system().requests().awaited_by(actor);
-  return awaited ? label_of(core, awaited) : awaited_elsewhere(core.system(), actor);
+  const actors::PendingRequests& requests = core.system().requests();
+  if (const base::ActorId awaited = requests.awaited_by(actor)) {
+    return label_of(core, awaited);
+  }
+  std::string name;  // of a receiver that is no running actor of this node
+  requests.visit_waits(0, actors::PendingRequests::requests_max, [&](const auto& wait) {
+    if (wait.asker == actor && name.empty()) {
+      name = requests.named_receiver(wait.request);
+    }
+  });
+  return name;
 }
 
 void detail::conclude(control::WhyReply& reply) {

@@ -95,15 +95,4 @@ actors::Task<std::vector<control::ActorLoad>> walk_queues(actors::ActorSystem& s
   co_return rows;
 }
 
-std::string awaited_elsewhere(actors::ActorSystem& system, base::ActorId actor) {
-  const actors::PendingRequests& requests = system.requests();
-  std::string name;
-  requests.visit_waits(0, actors::PendingRequests::requests_max, [&](const auto& wait) {
-    if (wait.asker == actor && name.empty()) {
-      name = requests.named_receiver(wait.request);
-    }
-  });
-  return name;
-}
-
 }  // namespace troupe::node

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "actors/actor_system.hpp"
@@ -14,9 +13,5 @@ inline constexpr std::size_t top_actors_max = 100;
 /// actor may come several times. Lets other work of its thread run in between.
 [[nodiscard]] actors::Task<std::vector<control::ActorLoad>> walk_queues(
     actors::ActorSystem& system);
-
-/// The name or node that a handler waits for while it holds its mailbox. Empty if it does not
-/// wait, or waits for a running actor of this node.
-[[nodiscard]] std::string awaited_elsewhere(actors::ActorSystem& system, base::ActorId actor);
 
 }  // namespace troupe::node
