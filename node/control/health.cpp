@@ -322,8 +322,9 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.transit_limit = budget.limit();
   for (std::size_t number = 0; number < base::TransitBudget::use_names.size(); ++number) {
     const auto use = static_cast<base::TransitBudget::Use>(number);
-    snapshot.transit[std::string{base::TransitBudget::use_names.at(number)}] = {budget.used(use),
-                                                                                budget.waiting(use)};
+    const std::string name{base::TransitBudget::use_names.at(number)};
+    snapshot.transit_bytes[name] = budget.used(use);
+    snapshot.transit_waiting[name] = budget.waiting(use);
   }
   base::MutexLock lock{mutex_};
   snapshot.names_held = names_held_;

@@ -166,13 +166,9 @@ void add_transit(Families& to, const MetricsSnapshot& from) {
   to.gauge("troupe_transit_limit_bytes", "The node's budget for work in transit.",
            from.transit_limit);
   to.gauge("troupe_transit_used_bytes", "The bytes of that budget that are booked, by use.");
-  for (const auto& [use, figures] : from.transit) {
-    to.value(figures.used_bytes, {{"use", use}});
-  }
+  to.values_by("use", from.transit_bytes);
   to.gauge("troupe_transit_waiting", "Bookings that wait for room in that budget, by use.");
-  for (const auto& [use, figures] : from.transit) {
-    to.value(figures.waiting, {{"use", use}});
-  }
+  to.values_by("use", from.transit_waiting);
 }
 
 void add_store(Families& to, const MetricsSnapshot& from) {

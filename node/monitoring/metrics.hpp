@@ -49,12 +49,6 @@ struct MarkFigures {
   std::map<std::string, control::ReceiverLoad> by_receiver{};
 };
 
-/// Of one use of the base::TransitBudget.
-struct TransitFigures {
-  std::uint64_t used_bytes = 0;
-  std::uint64_t waiting = 0;
-};
-
 /// The longest times among the jobs that a node runs for one pool; see actors::RunningJob.
 struct SilenceFigures {
   base::Duration quiet{};
@@ -99,7 +93,8 @@ struct MetricsSnapshot {
   std::map<std::string, std::vector<std::string>> quarantined{};  ///< sites, by receiver
   std::vector<TroubledSchedule> schedules{};
   std::uint64_t transit_limit = 0;
-  std::map<std::string, TransitFigures> transit{};  ///< by use
+  std::map<std::string, std::uint64_t> transit_bytes{};    ///< by use of the base::TransitBudget
+  std::map<std::string, std::uint64_t> transit_waiting{};  ///< bookings, by use
   actors::PoolRules::All rules{};
   MarkFigures marks{};
   std::uint64_t store_losses = 0;  ///< see registry::LostCommits

@@ -61,7 +61,8 @@ MetricsSnapshot snapshot() {
   s.members = {{"up", 2}, {"suspect", 1}};
   s.store_waiting = 5;
   s.transit_limit = 900;
-  s.transit = {{"answers", {.used_bytes = 70, .waiting = 8}}};
+  s.transit_bytes = {{"answers", 70}};
+  s.transit_waiting = {{"answers", 8}};
   s.store_failing = std::chrono::seconds{12};
   s.transport.frames_sent = 11;
   s.transport.bytes_received = 1234;
