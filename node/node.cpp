@@ -415,7 +415,9 @@ base::Result<void> Node::start() {
 
 base::Result<void> Node::load_plugins() {
   for (const std::string& path : core_->config().plugins) {
-    TROUPE_RETURN_IF_ERROR(load_plugin(path, kinds()));
+    if (auto loaded = load_plugin(path, kinds()); !loaded.ok()) {
+      return loaded;
+    }
   }
   return {};
 }
@@ -424,8 +426,12 @@ base::Result<void> Node::start_now() {
   if (idle_ && core_->config().check_states > 0) {
     check_states_and_exit();
   }
-  TROUPE_RETURN_IF_ERROR(usable_);
-  TROUPE_RETURN_IF_ERROR(load_plugins());
+  if (!usable_.ok()) {
+    return usable_;
+  }
+  if (auto loaded = load_plugins(); !loaded.ok()) {
+    return loaded;
+  }
   if (idle_) {
     return Error{Errc::refused,
                  "this process is a worker of '" + OwnProgram::get().order()->pool +
@@ -436,7 +442,9 @@ base::Result<void> Node::start_now() {
   for (const auto& [name, pool] : core_->config().pools) {
     const std::stop_token stop = real_ ? real_->child_stop.get_token() : std::stop_token{};
     const auto access = real_ ? real_->access : nullptr;
-    TROUPE_RETURN_IF_ERROR(CommandWorker::host(kinds(), name, pool, stop, access));
+    if (auto hosted = CommandWorker::host(kinds(), name, pool, stop, access); !hosted.ok()) {
+      return hosted;
+    }
   }
   return real_ ? start_real() : core_->start();
 }
@@ -446,7 +454,9 @@ base::Result<void> Node::open_store() {
   bool has_work_to_keep = real_->spawns_stored;
   for (const auto& kind : kinds().all()) {
     // The kinds of the demo have come before the node knew that it has no store.
-    TROUPE_RETURN_IF_ERROR(kinds().check_store_for(kind->name, *kind->type));
+    if (auto checked = kinds().check_store_for(kind->name, *kind->type); !checked.ok()) {
+      return checked;
+    }
     has_work_to_keep |= kind->type->state != nullptr || kind->options.workers > 0;
   }
   const ClusterStore::Options options =
@@ -463,7 +473,9 @@ base::Result<void> Node::open_store() {
 }
 
 base::Result<void> Node::start_real() {
-  TROUPE_RETURN_IF_ERROR(open_store());
+  if (auto opened = open_store(); !opened.ok()) {
+    return opened;
+  }
   Real& real = *real_;
   const base::BlockedSignals for_new_threads{!core_->config().handle_signals};
   real.thread = std::make_unique<ClusterThread>([this] { return core_->step(); }, real.clock);
@@ -606,7 +618,9 @@ void Node::when_left(std::function<void()> wake) {
 }
 
 base::Result<void> Node::wait_until_ready(base::WaitTime timeout) {
-  TROUPE_RETURN_IF_ERROR(start());
+  if (auto started = start(); !started.ok()) {
+    return started;
+  }
   if (actors::Simulation* const simulation = actors::Simulation::of(system().core())) {
     const auto is_over = [this] { return core_->wait_ready({}); };
     auto waited = simulation->wait(system().core(), "wait_until_ready()", is_over, timeout);
@@ -666,9 +680,13 @@ actors::AnyRef self_of(actors::ActorSystem& system, base::ActorId actor, const s
 base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
                                                actors::ActorFactory factory,
                                                actors::SpawnOptions options, bool may_respawn) {
-  TROUPE_RETURN_IF_ERROR(actors::check_spawn(options));
+  if (auto checked = actors::check_spawn(options); !checked.ok()) {
+    return checked.error();
+  }
   if (options.name.empty()) {
-    TROUPE_RETURN_IF_ERROR(start());
+    if (auto started = start(); !started.ok()) {
+      return started.error();
+    }
     return system().spawn_any(type, std::move(factory), std::move(options), nullptr);
   }
   actors::Simulation* const simulation = actors::Simulation::of(system().core());
@@ -680,8 +698,12 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   if (real_ && type.state != nullptr) {
     real_->spawns_stored = true;
   }
-  TROUPE_RETURN_IF_ERROR(wait_until_ready(start_timeout));
-  TROUPE_RETURN_IF_ERROR(kinds().check_store_for(options.name, type));
+  if (auto ready = wait_until_ready(start_timeout); !ready.ok()) {
+    return ready.error();
+  }
+  if (auto checked = kinds().check_store_for(options.name, type); !checked.ok()) {
+    return checked.error();
+  }
   const std::string name = options.name;
   const auto done = std::make_shared<std::promise<base::Result<control::NameRow>>>();
   auto answer = done->get_future();
@@ -712,7 +734,9 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
     return Error{Errc::timed_out, "the node did not start '" + name + "' in time"};
   }
   const base::Result<control::NameRow> result = answer.get();
-  TROUPE_RETURN_IF_ERROR(result);
+  if (!result.ok()) {
+    return result.error();
+  }
   return result->node == id().name ? self_of(system(), {result->actor}, name)
                                    : find_any(name);  // this node leaves
 }

@@ -149,7 +149,9 @@ class Node : public actors::Names {
         actors::actor_type<A>(),
         actors::detail::factory_of<A>(args...),
         std::move(options), sizeof...(Args) == 0);
-    TROUPE_RETURN_IF_ERROR(spawned);
+    if (!spawned.ok()) {
+      return spawned.error();
+    }
     return actors::ActorRef<A>{spawned.value()};
   }
   /// Starts the actor of a hosted name, which always runs from now on; see Names::start().

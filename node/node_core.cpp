@@ -255,8 +255,11 @@ base::Result<void> NodeCore::start() {
   system_.core().peer_types().set_own(types);
   std::map<std::string, std::string> labels = config_.labels;
   labels[transport::hello_release_label] = base::version;
-  TROUPE_RETURN_IF_ERROR(transport_.start(
-      {config_.cluster, id(), config_.advertise, std::move(types), std::move(labels)}, router_));
+  auto started = transport_.start(
+      {config_.cluster, id(), config_.advertise, std::move(types), std::move(labels)}, router_);
+  if (!started.ok()) {
+    return started;
+  }
   (void)kinds_.host<BatchActor>(control::batch_pattern, {}, batch_fences_,
                                 std::make_shared<BatchTurns>());
   (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
@@ -315,7 +318,9 @@ base::Result<base::StateStore*> NodeCore::states() {
     }
   }
   auto opened = parts_.open_states(names_access_.store());
-  TROUPE_RETURN_IF_ERROR(opened);
+  if (!opened.ok()) {
+    return opened.error();
+  }
   base::MutexLock lock{mutex_};
   states_ = std::move(opened).value();
   return states_.get();

@@ -39,7 +39,9 @@ Result<StateStore*> store_of(NodeCore& core) {
 }
 
 Result<control::StatesReply> reply_of_page(Result<StateStore::Page> page) {
-  TROUPE_RETURN_IF_ERROR(page);
+  if (!page) {
+    return page.error();
+  }
   control::StatesReply reply{{}, std::move(page->next)};
   for (StateStore::Row& row : page->rows) {
     if (row.bytes > 0 || !row.damage.empty()) {
@@ -149,10 +151,14 @@ void list_stored_states(NodeCore& core, const control::States& request,
 
 Task<Result<control::StateReply>> read_stored_state(NodeCore& core, std::string name) {
   auto store = store_of(core);
-  TROUPE_CO_RETURN_IF_ERROR(store);
+  if (!store) {
+    co_return store.error();
+  }
   const auto pending = co_await core.tasks().ask<control::PendingWork>(read_pending, *store, name,
                                                                        core.clock().wall_now());
-  TROUPE_CO_RETURN_IF_ERROR(pending);
+  if (!pending) {
+    co_return pending.error();
+  }
   std::map<std::string, MapStart> maps;
   std::size_t bytes = 0;
   std::string next;

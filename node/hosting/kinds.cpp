@@ -61,9 +61,15 @@ base::Result<void> Kinds::host_any(const std::string& names, Class of,
 }
 
 base::Result<void> Kinds::add(Kind kind) {
-  TROUPE_RETURN_IF_ERROR(actors::check_host(kind.name, *kind.type, kind.options));
-  TROUPE_RETURN_IF_ERROR(check_store_for(kind.name, *kind.type));
-  TROUPE_RETURN_IF_ERROR(check_in_time(kind.name));
+  if (auto checked = actors::check_host(kind.name, *kind.type, kind.options); !checked.ok()) {
+    return checked;
+  }
+  if (auto checked = check_store_for(kind.name, *kind.type); !checked.ok()) {
+    return checked;
+  }
+  if (auto checked = check_in_time(kind.name); !checked.ok()) {
+    return checked;
+  }
   if (std::exchange(kind.options.own_process, false)) {
     kind.options.own_thread = true;
     kind.has_own_processes = true;

@@ -115,7 +115,9 @@ base::Result<void> ClusterStore::open_own() {
     return checked;
   }
   auto last = read_last_store(absolute(options_.data));
-  TROUPE_RETURN_IF_ERROR(last);
+  if (!last) {
+    return last.error();
+  }
   last_ = std::move(last).value();
   // With --store, the path of format 1 proves nothing: the store may have moved long ago.
   if (last_ && last_->is_format_1 &&
@@ -170,7 +172,9 @@ base::Result<void> ClusterStore::open_temporary() {
 
 base::Result<void> ClusterStore::open_folder(const std::string& folder) {
   const auto read = read_store_id(folder);
-  TROUPE_RETURN_IF_ERROR(read);
+  if (!read) {
+    return read.error();
+  }
   if (const std::optional<StoreId>& there = *read; last_ && there != last_->id) {
     return Error{Errc::refused,
                  "this node has used " + store_text(last_->id) + ", but finds " +
@@ -182,11 +186,15 @@ base::Result<void> ClusterStore::open_folder(const std::string& folder) {
                      how_to_change_store(options_.data)};
   }
   auto id = found_store(folder, options_.seed);
-  TROUPE_RETURN_IF_ERROR(id);
+  if (!id) {
+    return id.error();
+  }
   own_ = std::move(id).value();
   is_own_new_ = !store::has_names(folder);
   use_folder(folder);
-  TROUPE_RETURN_IF_ERROR(check_cluster_of(own_, options_.cluster));
+  if (auto checked = check_cluster_of(own_, options_.cluster); !checked) {
+    return checked;
+  }
   return store::upgrade_store_folder(folder, options_.cluster);
 }
 
@@ -307,7 +315,9 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
             registry::NamesOptions{}.with_lease(longest_lease(names_folder)).takeover_after) {
           return Error{Errc::unavailable, "this machine has just been started"};
         }
-        TROUPE_RETURN_IF_ERROR(store::upgrade_store_folder(folder, cluster));
+        if (auto upgraded = store::upgrade_store_folder(folder, cluster); !upgraded) {
+          return upgraded.error();
+        }
         return store::SharedLog::open({.folder = names_folder}, names, random.split());
       },
       [names_folder](base::Duration lease) { return note_lease(names_folder, lease); });
@@ -336,10 +346,14 @@ base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
                    "the node that formed this cluster was given no store; start the nodes with "
                    "--store DIR, or with --store temporary: if their work may end with them"};
     }
-    TROUPE_RETURN_IF_ERROR(store::upgrade_store_folder(folder, options_.cluster));
+    if (auto upgraded = store::upgrade_store_folder(folder, options_.cluster); !upgraded) {
+      return upgraded.error();
+    }
     (void)store::make_private_folder(folder + "/states");  // the table tells that it is missing
     auto opened = store::open_sqlite_table(folder + "/states");
-    TROUPE_RETURN_IF_ERROR(opened);
+    if (!opened.ok()) {
+      return opened.error();
+    }
     table = std::move(opened).value();
   }
   const auto thread = std::make_shared<store::CommitThread>(std::move(table), clock_,

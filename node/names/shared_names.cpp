@@ -171,7 +171,9 @@ base::Result<void> SharedNames::open() {
         *losses_);
     state_->reboot();  // a new store begins with epochs above those of a deleted one
     auto log = open_log_(*state_);
-    TROUPE_RETURN_IF_ERROR(log);
+    if (!log) {
+      return log.error();
+    }
     log_ = std::move(log).value();
     base::MutexLock lock{mutex_};
     opened_log_ = log_.get();
@@ -179,7 +181,9 @@ base::Result<void> SharedNames::open() {
   // Not earlier: an upgrade of the store takes each lock for that of an old node.
   if (!lock_ && !locks_.empty()) {
     auto lock = store::ProcessLock::take(lock_of(life_));
-    TROUPE_RETURN_IF_ERROR(lock);
+    if (!lock) {
+      return lock.error();
+    }
     lock_.emplace(std::move(lock).value());
   }
   return {};
@@ -188,7 +192,9 @@ base::Result<void> SharedNames::open() {
 /// No request is answered from a log that went back before the log says so.
 base::Result<void> SharedNames::read_log() {
   for (;;) {
-    TROUPE_RETURN_IF_ERROR(log_->read());
+    if (auto read = log_->read(); !read) {
+      return read;
+    }
     const base::WallTime now{std::chrono::milliseconds{base::wall_clock_ms()}};
     const std::optional<Entry> report = losses_->on_read(state_->names(), life_, now);
     if (!report) {
@@ -197,7 +203,9 @@ base::Result<void> SharedNames::read_log() {
       }
       return {};
     }
-    TROUPE_RETURN_IF_ERROR(log_->append(base::to_wire(*report)));
+    if (auto added = log_->append(base::to_wire(*report)); !added) {
+      return added;
+    }
     losses_->on_reported();
   }
 }
@@ -253,7 +261,9 @@ base::Result<void> SharedNames::refuse_used_life(std::vector<Request>& requests)
   if (is_life_new_ || own == requests.end() || own->request.number != 1) {
     return {};
   }
-  TROUPE_RETURN_IF_ERROR(read_log());
+  if (auto read = read_log(); !read) {
+    return read;
+  }
   is_life_new_ = !state_->names().knows(life_);
   if (!is_life_new_) {
     own->done(state_->names().refusal(life_, own->request));
@@ -308,8 +318,12 @@ void SharedNames::take_repetitions(std::vector<Request>& answered) {
 base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   has_only_looked_ = has_only_looked_ && std::ranges::all_of(requests, &registry::StoreRequest::is_look,
                                                              &Request::request);
-  TROUPE_RETURN_IF_ERROR(open());
-  TROUPE_RETURN_IF_ERROR(refuse_used_life(requests));
+  if (auto opened = open(); !opened) {
+    return opened;
+  }
+  if (auto looked = refuse_used_life(requests); !looked) {
+    return looked;
+  }
   std::vector<base::NodeId> dead;
   std::map<std::string, base::ProcessDeath> notes;
   for (Request& each : requests) {
@@ -317,7 +331,9 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
       continue;
     }
     if (note_lease_ && each.request.lease > noted_lease_) {
-      TROUPE_RETURN_IF_ERROR(note_lease_(each.request.lease));
+      if (auto noted = note_lease_(each.request.lease); !noted) {
+        return noted;
+      }
       noted_lease_ = each.request.lease;
     }
     // A process that is dead stays so. Therefore, this proof holds for all that apply the entry.
@@ -337,10 +353,16 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
         each.request.deaths.push_back(death);
       }
     }
-    TROUPE_RETURN_IF_ERROR(append({each.life, each.request}));
+    if (auto added = append({each.life, each.request}); !added) {
+      return added;
+    }
   }
-  TROUPE_RETURN_IF_ERROR(read_log());
-  TROUPE_RETURN_IF_ERROR(sync_before_answers(requests));
+  if (auto read = read_log(); !read) {
+    return read;
+  }
+  if (auto synced = sync_before_answers(requests); !synced) {
+    return synced;
+  }
   take_repetitions(requests);
   for (const Request& each : requests) {
     each.done(answer(each));

@@ -70,7 +70,9 @@ std::string how_to_change_store(const std::string& data) {
 
 base::Result<std::optional<StoreId>> read_store_id(const std::string& folder) {
   const auto text = folder.empty() ? std::string{} : read_identity_file(folder + "/id");
-  TROUPE_RETURN_IF_ERROR(text);
+  if (!text) {
+    return text.error();
+  }
   StoreId id{.folder = folder};
   if (base::classic_stream<std::istringstream>(*text) >> id.founded >> id.number >> id.machine) {
     return std::optional{id};
@@ -94,7 +96,9 @@ base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed)
                        "the folder " + folder + " cannot be written: " + written.error().context};
   }
   const auto read = read_store_id(folder);
-  TROUPE_RETURN_IF_ERROR(read);
+  if (!read) {
+    return read.error();
+  }
   if (const std::optional<StoreId>& id = *read) {
     return *id;
   }
@@ -108,7 +112,9 @@ base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed)
 base::Result<void> check_cluster_of(const StoreId& store, const std::string& cluster) {
   const std::string path = store.folder + "/format";
   const auto text = read_identity_file(path);
-  TROUPE_RETURN_IF_ERROR(text);
+  if (!text) {
+    return text.error();
+  }
   auto file = base::classic_stream<std::istringstream>(*text);
   for (std::string key, value; file >> key >> value;) {
     if (key == "cluster" && value != cluster) {
@@ -128,7 +134,9 @@ base::Result<std::optional<LastStore>> read_last_store(const std::string& data) 
   }
   const fs::path root = fs::canonical(data, ignored);
   const auto text = read_identity_file(path);
-  TROUPE_RETURN_IF_ERROR(text);
+  if (!text) {
+    return text.error();
+  }
   auto file = base::classic_stream<std::istringstream>(*text);
   LastStore last;
   std::getline(file, last.folder);
@@ -151,7 +159,9 @@ base::Result<std::optional<LastStore>> read_last_store(const std::string& data) 
 }
 
 base::Result<void> write_last_store(const std::string& data, const LastStore& last) {
-  TROUPE_RETURN_IF_ERROR(store::make_private_folder(data));
+  if (auto made = store::make_private_folder(data); !made) {
+    return made;
+  }
   std::error_code ignored;
   const std::string folder = last.folder.empty() ? "" : fs::relative(last.folder, data, ignored);
   return store::write_file_durably(

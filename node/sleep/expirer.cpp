@@ -81,7 +81,9 @@ Task<base::Result<void>> Expirer::pass(base::WallTime from) {
     }
     const std::uint64_t woken_before = figures_.woken;
     const base::Result<void> expired = co_await expire(*page);
-    TROUPE_CO_RETURN_IF_ERROR(expired);
+    if (!expired.ok()) {
+      co_return expired;
+    }
     is_failing_ = false;
     page_size_ = std::min(page_size_ + page_size_ / 4 + 1, page_size_max);
     if (page->size() != query.count_max) {

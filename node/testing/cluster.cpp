@@ -57,7 +57,9 @@ void simulate_own_process(node::Kind& kind) {
   kind.prepare = [prepare = std::move(kind.prepare)](
                      base::ByteView args) -> base::Result<actors::ActorFactory> {
     auto factory = prepare(args);
-    TROUPE_RETURN_IF_ERROR(factory);
+    if (!factory.ok()) {
+      return factory;
+    }
     return detail::as_process_worker(std::move(factory).value());
   };
 }
