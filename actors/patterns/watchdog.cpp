@@ -92,19 +92,21 @@ struct Watchdog::State : std::enable_shared_from_this<State> {
   void check() {
     const base::TimePoint now = system.clock().now();
     std::vector<BusyActor> found;
-    base::MutexLock lock{mutex};
-    if (is_over) {
-      return;
-    }
-    check_suspects(now, found);
-    check_threads(now, found);
-    const auto asked = std::ranges::to<std::vector>(std::views::keys(suspects));
-    timer = system.timers().add(now + options.turn_max / 2, [weak = weak_from_this()] {
-      if (const auto alive = weak.lock()) {
-        alive->check();
+    std::vector<base::ActorId> asked;
+    {
+      const base::MutexLock lock{mutex};
+      if (is_over) {
+        return;
       }
-    });
-    lock.unlock();
+      check_suspects(now, found);
+      check_threads(now, found);
+      asked = std::ranges::to<std::vector>(std::views::keys(suspects));
+      timer = system.timers().add(now + options.turn_max / 2, [weak = weak_from_this()] {
+        if (const auto alive = weak.lock()) {
+          alive->check();
+        }
+      });
+    }
     for (const base::ActorId actor : asked) {
       ask(actor);
     }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <system_error>
-#include <utility>
 
 #include "actors/scheduler/thread_guard.hpp"
 #include "base/blocked_signals.hpp"
@@ -59,27 +58,29 @@ void OwnThread::join() {
 void OwnThread::work() {
   base::name_this_thread("own-thread");
   guard_this_thread();
-  base::MutexLock lock{mutex_};
-  while (!is_ending_) {
-    if (runnables_.empty()) {
-      changed_.wait(mutex_);
-      continue;
+  std::deque<Runnable*> left;
+  {
+    base::MutexLock lock{mutex_};
+    while (!is_ending_) {
+      if (runnables_.empty()) {
+        changed_.wait(mutex_);
+        continue;
+      }
+      Runnable* const next = runnables_.front();
+      runnables_.pop_front();
+      current_ = {current_.number + 1, next};
+      lock.unlock();
+      // Short turns, because no other actor needs this thread. So a turn's length shows how long a
+      // handler has been running.
+      if (next->run(Turn{.messages_max = 1}) == Runnable::After::again) {
+        schedule(*next);
+      }
+      lock.lock();
+      current_.runnable = nullptr;
     }
-    Runnable* const next = runnables_.front();
-    runnables_.pop_front();
-    current_ = {current_.number + 1, next};
-    lock.unlock();
-    // Short turns, because no other actor needs this thread. So a turn's length shows how long a
-    // handler has been running.
-    if (next->run(Turn{.messages_max = 1}) == Runnable::After::again) {
-      schedule(*next);
-    }
-    lock.lock();
-    current_.runnable = nullptr;
+    has_thread_ = false;
+    left.swap(runnables_);
   }
-  has_thread_ = false;
-  const std::deque<Runnable*> left = std::exchange(runnables_, {});
-  lock.unlock();
   for (Runnable* runnable : left) {
     rest_.schedule(*runnable);
   }

@@ -5,20 +5,22 @@
 namespace troupe::actors {
 
 void Lease::renew(base::TimePoint until) {
-  base::MutexLock lock{mutex_};
-  until_.store(until, std::memory_order_release);
-  lock.unlock();
+  {
+    const base::MutexLock lock{mutex_};
+    until_.store(until, std::memory_order_release);
+  }
   if (clock_.now() < until) {
     go_on();
   }
 }
 
 void Lease::end_life() {
-  base::MutexLock lock{mutex_};
-  const std::uint8_t life = life_.load(std::memory_order_relaxed);
-  life_.store(life == 0xFF ? 1 : life + 1, std::memory_order_release);
-  until_.store(base::TimePoint{}, std::memory_order_release);
-  lock.unlock();
+  {
+    const base::MutexLock lock{mutex_};
+    const std::uint8_t life = life_.load(std::memory_order_relaxed);
+    life_.store(life == 0xFF ? 1 : life + 1, std::memory_order_release);
+    until_.store(base::TimePoint{}, std::memory_order_release);
+  }
   go_on();
 }
 
@@ -48,9 +50,11 @@ Lease::Ruling Lease::rule(std::uint8_t life, Runnable& actor, Scheduler& schedul
 
 /// If the lease has run out again meanwhile, rule() pauses these actors anew.
 void Lease::go_on() {
-  base::MutexLock lock{mutex_};
-  const std::vector<Paused> actors = std::exchange(paused_, {});
-  lock.unlock();
+  std::vector<Paused> actors;
+  {
+    const base::MutexLock lock{mutex_};
+    actors.swap(paused_);
+  }
   for (const Paused& paused : actors) {
     paused.scheduler->schedule(*paused.actor);
   }
