@@ -36,8 +36,8 @@ Stash& ActorCell::Parts::use_stash() {
 
 Interceptor& ActorCell::Parts::use_interceptor(ActorCell& cell) {
   if (!interceptor) {
-    interceptor = std::make_unique<Interceptor>(cell);
-    cell.set_type(interceptor->type());
+    interceptor = std::make_unique<Interceptor>(cell, cell.type());
+    cell.set_type(Interceptor::type_for(cell.type()));
   }
   return *interceptor;
 }

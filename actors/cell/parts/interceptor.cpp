@@ -7,34 +7,16 @@
 
 namespace troupe::actors {
 
-struct Interceptor::Type : ActorType {
-  const ActorType& own;
-};
-
 /// One copy for each type. Never freed, because other threads may read the type's name.
-const Interceptor::Type& Interceptor::type_for(const ActorType& own) {
+const ActorType& Interceptor::type_for(const ActorType& own) {
   static base::Mutex mutex;
-  static auto* types = new std::map<const ActorType*, std::unique_ptr<Type>>;
-  base::MutexLock lock{mutex};
-  std::unique_ptr<Type>& type = (*types)[&own];
-  if (!type) {
-    type.reset(new Type{own, own});
-    type->dispatch = [](Actor& actor, ActorCell& cell, MessageBlock& block) {
-      return cell.parts().interceptor->dispatch(actor, block);
-    };
-  }
-  return *type;
-}
-
-Interceptor::Interceptor(ActorCell& cell)
-    : cell_(cell), type_(type_for(cell.type())), idle_timer_(cell) {}
-
-const ActorType& Interceptor::type() const {
-  return type_;
-}
-
-void Interceptor::set_behaviour(std::unique_ptr<BehaviourBase> behaviour) {
-  behaviour_ = std::move(behaviour);
+  static auto* const types = new std::map<const ActorType*, ActorType>;
+  ActorType copy = own;
+  copy.dispatch = [](Actor& actor, ActorCell& cell, MessageBlock& block) {
+    return cell.parts().interceptor->dispatch(actor, block);
+  };
+  const base::MutexLock lock{mutex};
+  return types->try_emplace(&own, copy).first->second;
 }
 
 Handled Interceptor::dispatch(Actor& actor, MessageBlock& block) {
@@ -55,7 +37,7 @@ Handled Interceptor::dispatch(Actor& actor, MessageBlock& block) {
       return handled;
     }
   }
-  return type_.own.dispatch(actor, cell_, block);
+  return own_.dispatch(actor, cell_, block);
 }
 
 void Interceptor::reset() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 
 #include "actors/actor.hpp"
 #include "actors/cell/parts/idle_timer.hpp"
@@ -14,13 +15,15 @@ namespace troupe::actors {
 /// copy that dispatches to the interceptor, so that other actors pay nothing for it.
 class Interceptor {
  public:
-  explicit Interceptor(ActorCell& cell);
+  Interceptor(ActorCell& cell, const ActorType& own) : cell_(cell), own_(own), idle_timer_(cell) {}
 
   /// The copy of the actor's type.
-  [[nodiscard]] const ActorType& type() const;
+  [[nodiscard]] static const ActorType& type_for(const ActorType& own);
   [[nodiscard]] IdleTimer& idle_timer() { return idle_timer_; }
   /// Null: only the actor's own handlers.
-  void set_behaviour(std::unique_ptr<BehaviourBase> behaviour);
+  void set_behaviour(std::unique_ptr<BehaviourBase> behaviour) {
+    behaviour_ = std::move(behaviour);
+  }
 
   [[nodiscard]] bool is_in_use() const { return behaviour_ != nullptr || idle_timer_.is_set(); }
   [[nodiscard]] bool has_behaviour() const { return behaviour_ != nullptr; }
@@ -29,11 +32,8 @@ class Interceptor {
   void reset();
 
  private:
-  struct Type;
-  [[nodiscard]] static const Type& type_for(const ActorType& own);
-
   ActorCell& cell_;
-  const Type& type_;
+  const ActorType& own_;
   /// Shared with its coroutines.
   std::shared_ptr<BehaviourBase> behaviour_;
   IdleTimer idle_timer_;
