@@ -24,21 +24,17 @@ void Names::check_started_name(const std::string& name, bool has_key) const {
 namespace troupe::actors::detail {
 
 struct Subscribed::State {
-  base::Duration timeout{};
   bool has_joined = false;
   Suspension waiting;
-  Timers::Id timer = 0;
 };
 
-Subscribed::Subscribed(base::Duration timeout) : state_(std::make_shared<State>(timeout)) {}
+Subscribed::Subscribed(base::Duration timeout)
+    : state_(std::make_shared<State>()), timeout_(timeout) {}
 
 std::function<void()> Subscribed::on_joined() const {
   return ActorCell::current()->in_turn([state = state_] {
     state->has_joined = true;
-    if (state->waiting) {
-      (void)ActorCell::current()->system().timers().cancel(state->timer);
-      state->waiting.resume();
-    }
+    state->waiting.resume();
   });
 }
 
@@ -48,8 +44,7 @@ bool Subscribed::await_ready() const {
 
 void Subscribed::await_suspend(std::coroutine_handle<> waiting) const {
   state_->waiting = Suspension::of_current_actor(waiting);
-  state_->timer = ActorCell::current()->call_later(
-      state_->timeout, [suspension = state_->waiting] { suspension.resume(); });
+  timeout_.limit(state_->waiting);
 }
 
 base::Outcome Subscribed::await_resume() const {

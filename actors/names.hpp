@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/coroutine/pause.hpp"
 #include "actors/message/protocol.hpp"
 #include "actors/message/used_enums.hpp"
 
@@ -73,6 +74,7 @@ class [[nodiscard]] Subscribed {
  private:
   struct State;
   std::shared_ptr<State> state_;
+  mutable Pause timeout_;
 };
 
 }  // namespace detail
