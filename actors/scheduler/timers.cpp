@@ -1,6 +1,7 @@
 #include "actors/scheduler/timers.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace troupe::actors {
@@ -115,7 +116,7 @@ void Timers::move_up(std::uint32_t place) {
   const Entry entry = heap_[place];
   while (place > 0) {
     const std::uint32_t parent = (place - 1) / heap_children;
-    if (!entry.is_before(heap_[parent])) {
+    if (heap_[parent] < entry) {
       break;
     }
     put(place, heap_[parent]);
@@ -126,23 +127,15 @@ void Timers::move_up(std::uint32_t place) {
 
 void Timers::move_down(std::uint32_t place) {
   const Entry entry = heap_[place];
-  for (;;) {
-    const std::size_t first = static_cast<std::size_t>(place) * heap_children + 1;
-    if (first >= heap_.size()) {
+  while (std::size_t{place} * heap_children + 1 < heap_.size()) {
+    const auto first = heap_.begin() + std::ptrdiff_t{place} * heap_children + 1;
+    const auto child =
+        std::min_element(first, std::ranges::next(first, heap_children, heap_.end()));
+    if (entry < *child) {
       break;
     }
-    const std::size_t last = std::min(first + heap_children, heap_.size());
-    auto child = static_cast<std::uint32_t>(first);
-    for (auto other = child + 1; other < last; ++other) {
-      if (heap_[other].is_before(heap_[child])) {
-        child = other;
-      }
-    }
-    if (!heap_[child].is_before(entry)) {
-      break;
-    }
-    put(place, heap_[child]);
-    place = child;
+    put(place, *child);
+    place = static_cast<std::uint32_t>(child - heap_.begin());
   }
   put(place, entry);
 }

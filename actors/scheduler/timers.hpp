@@ -65,9 +65,7 @@ class Timers {
     std::uint32_t slot = 0;
     std::uint32_t slack_seconds = 0;
 
-    [[nodiscard]] bool is_before(const Entry& other) const {
-      return due != other.due ? due < other.due : order < other.order;
-    }
+    auto operator<=>(const Entry&) const = default;  ///< no two have the same `order`
   };
 
   void put(std::uint32_t place, const Entry& entry) TROUPE_REQUIRES(mutex_);
