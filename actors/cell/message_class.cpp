@@ -1,6 +1,7 @@
 #include "actors/cell/message_class.hpp"
 
 #include "actors/cell/parts/actor_timers.hpp"
+#include "actors/message/topic_label.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/state/delivery.hpp"
 
@@ -12,12 +13,10 @@ Runnable::NextWork work_of(const MessageBlock& message, const PendingRequests& r
   }
   const ReplyAddress asker = message.reply();
   if (!asker) {
-    const bool is_published =
-        message.control == MessageBlock::topic_mark || message.control == MessageBlock::label_mark;
     const bool is_tick = ActorTimers::source_of(message) != ActorTimers::Source::none;
-    return {is_published ? Turn::Class::topics
-            : is_tick    ? Turn::Class::timers
-                         : Turn::Class::tells};
+    return {is_from_topic(message) ? Turn::Class::topics
+            : is_tick              ? Turn::Class::timers
+                                   : Turn::Class::tells};
   }
   // The first asker has waited once already. A second wait would outlast its deadline (G21).
   if (asker.sink == &requests) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -85,11 +86,8 @@ class ByActor {
       const auto found = places_->find(actor);
       return found == places_->end() ? entries_.size() : found->second;
     }
-    std::size_t place = 0;
-    while (place < entries_.size() && !same_activation(entries_[place].actor, actor)) {
-      ++place;
-    }
-    return place;
+    const auto is_it = [&](const Entry& entry) { return same_activation(entry.actor, actor); };
+    return static_cast<std::size_t>(std::ranges::find_if(entries_, is_it) - entries_.begin());
   }
   void index() {
     places_ = std::make_unique<Places>();

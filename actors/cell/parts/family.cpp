@@ -223,18 +223,13 @@ void Family::arm_stop_timer() {
 void Family::kill_overdue() {
   collect();
   const base::Duration waited = system().clock().now() - stop_began_;
-  std::vector<ActorCell*> overdue;
-  visit([&](ActorCell& child) {
+  for (const base::ActorId id : children()) {
+    ActorCell& child = cell(static_cast<std::uint32_t>(id.value));
     const std::uint32_t timeout_ms = child.links().stop_timeout_ms;
-    const bool was_asked = !stops_in_order_ || child.last_id() == stopping_;
-    if (was_asked && timeout_ms != stop_timeout_never &&
-        waited >= std::chrono::milliseconds{timeout_ms}) {
-      overdue.push_back(&child);
-    }
-  });
-  for (ActorCell* child : overdue) {
-    const base::ActorId id = child->last_id();
-    if (kill(*child)) {
+    const bool was_asked = !stops_in_order_ || id == stopping_;
+    const bool is_overdue = was_asked && timeout_ms != stop_timeout_never &&
+                            waited >= std::chrono::milliseconds{timeout_ms};
+    if (is_overdue && kill(child)) {
       base::log(base::LogLevel::error, "actors",
                 "actor {} did not end within its stop_timeout, and is killed", id.value);
     }
@@ -247,10 +242,8 @@ void Family::kill_overdue() {
 void Family::kill_all() {
   ended_.fetch_or(awaited_bit, std::memory_order_acq_rel);
   collect();
-  std::vector<ActorCell*> children;
-  visit([&](ActorCell& child) { children.push_back(&child); });
-  for (ActorCell* child : children) {
-    kill(*child);
+  for (const base::ActorId child : children()) {
+    kill(cell(static_cast<std::uint32_t>(child.value)));
   }
   system().timers().cancel(std::exchange(stop_timer_, 0));
 }
