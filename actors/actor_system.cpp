@@ -32,9 +32,7 @@ void end_unused(Scheduler* scheduler) {
 
 /// Apart, so that a right spawn pays nothing for these texts.
 [[gnu::cold, gnu::noinline]] base::Result<AnyRef> wrong_spawn(ActorCell* parent, const SpawnOptions& options) {
-  if (auto checked = check_spawn(options); !checked.ok()) {
-    return checked.error();
-  }
+  TROUPE_RETURN_IF_ERROR(check_spawn(options));
   if (parent->has_group()) {
     return base::Error{base::Errc::invalid_argument,
                        "the strategy of '" + std::string{parent->label()} +

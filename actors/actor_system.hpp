@@ -67,9 +67,7 @@ class ActorSystem {
   base::Result<ActorRef<A>> spawn(SpawnOptions options, Args... args) {
     auto spawned = spawn_checked(actor_type<A>(), make_maker<A, Args...>(std::move(args)...),
                              std::move(options), nullptr);
-    if (!spawned.ok()) {
-      return spawned.error();
-    }
+    TROUPE_RETURN_IF_ERROR(spawned);
     return ActorRef<A>{spawned.value()};
   }
   /// The untyped form of spawn(). `parent` is the actor that runs now, or null.
@@ -201,9 +199,7 @@ template <class A, class... Args>
 base::Result<ActorRef<A>> Actor::spawn(SpawnOptions options, Args... args) {
   auto spawned = system().spawn_checked(actor_type<A>(), make_maker<A, Args...>(std::move(args)...),
                                     std::move(options), &cell());
-  if (!spawned.ok()) {
-    return spawned.error();
-  }
+  TROUPE_RETURN_IF_ERROR(spawned);
   return ActorRef<A>{spawned.value()};
 }
 

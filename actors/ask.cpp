@@ -15,9 +15,7 @@ namespace troupe::actors {
 
 OpenAsk& OpenAsk::operator=(OpenAsk&& other) noexcept {
   if (this != &other) {
-    if (request_) {
-      give_up();
-    }
+    give_up();
     to_ = other.to_.take();
     target_ = other.target_;
     requests_ = other.requests_;

@@ -308,9 +308,7 @@ void WaitingSend::finish(base::Outcome outcome) {
   if (outcome != base::Outcome::accepted && unsent && to_->exists()) {
     to_->system().reject(unsent, outcome, receiver_behind(*to_.get()));
   }
-  if (sender) {
-    sender.resume();
-  }
+  sender.resume();
 }
 
 /// Returns whether a coroutine still waited.

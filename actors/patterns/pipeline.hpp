@@ -348,10 +348,7 @@ class Pipeline {
         plan_.add(std::move(options), std::move(work), [in = out_] { in.close(); });
     sink.who = "the sink";
     sink.stop_error = "the sink was stopped";
-    const auto started = plan_.start();
-    if (!started.ok()) {
-      return started.error();
-    }
+    TROUPE_RETURN_IF_ERROR(plan_.start());
     return PipelineRun{plan_.state, end};
   }
 
