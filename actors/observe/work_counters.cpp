@@ -308,22 +308,6 @@ void WorkCounters::forget_idle_accounts() {
   accounts_kept_ = accounts_.size();
 }
 
-WorkCounters::Ticket WorkCounters::open(std::string_view receiver, bool is_job,
-                                        std::int64_t added_ms, std::uint64_t count) {
-  return issue(receiver, is_job ? Counts::jobs : Counts::deliveries, base::JobState::waiting,
-               added_ms, count);
-}
-
-WorkCounters::Ticket WorkCounters::open_unstarted(std::string_view pool, base::JobState state,
-                                                  std::uint64_t count) {
-  return issue(pool, Counts::unstarted_jobs, state, 0, count);
-}
-
-WorkCounters::Ticket WorkCounters::open_marked(std::string_view pool, base::JobState state,
-                                               std::uint64_t count) {
-  return issue(pool, Counts::marked_jobs, state, 0, count);
-}
-
 WorkCounters::Ticket WorkCounters::issue(std::string_view receiver, Counts counts,
                                          base::JobState state, std::int64_t added_ms,
                                          std::uint64_t count) {

@@ -142,13 +142,20 @@ class WorkCounters {
   /// The entry waits. `receiver` is empty if it has no name in the cluster.
   /// One ticket may stand for `count` of them.
   [[nodiscard]] Ticket open(std::string_view receiver, bool is_job, std::int64_t added_ms,
-                            std::uint64_t count = 1);
+                            std::uint64_t count = 1) {
+    return issue(receiver, is_job ? Counts::jobs : Counts::deliveries, base::JobState::waiting,
+                 added_ms, count);
+  }
   /// The jobs of a batch that waits for its start. They have no age.
   [[nodiscard]] Ticket open_unstarted(std::string_view pool, base::JobState state,
-                                      std::uint64_t count);
+                                      std::uint64_t count) {
+    return issue(pool, Counts::unstarted_jobs, state, 0, count);
+  }
   /// A sender has woken, and its mark still counts so many of its jobs. The figures leave them out.
   [[nodiscard]] Ticket open_marked(std::string_view pool, base::JobState state,
-                                   std::uint64_t count);
+                                   std::uint64_t count) {
+    return issue(pool, Counts::marked_jobs, state, 0, count);
+  }
   /// Whether marks may be missing or out of date, because an earlier release has used the store.
   [[nodiscard]] bool are_marks_partial() const { return are_marks_partial_.load(); }
   void set_marks_partial(bool are_partial) { are_marks_partial_.store(are_partial); }
