@@ -12,9 +12,6 @@ namespace troupe::actors {
 
 /// Goes into the book however its handler ends.
 struct TimedHandler::OpenSpan {
-  OpenSpan(SystemCore& its_system, base::TimePoint now) : system(its_system), since(now) {}
-  OpenSpan(const OpenSpan&) = delete;
-  OpenSpan& operator=(const OpenSpan&) = delete;
   ~OpenSpan() {
     if (running != nullptr) {
       span.failure =
@@ -29,8 +26,8 @@ struct TimedHandler::OpenSpan {
   }
 
   SystemCore& system;
-  Span span;
   base::TimePoint since;
+  Span span{};
   base::Duration* running = &span.in_handler;
 };
 

@@ -177,10 +177,6 @@ struct AsioCompletion {
   std::shared_ptr<AsioResult<Args...>> result;
   std::shared_ptr<const void> kept;
 
-  AsioCompletion(std::shared_ptr<AsioResult<Args...>> to, std::shared_ptr<const void> keep)
-      : result(std::move(to)), kept(std::move(keep)) {}
-  AsioCompletion(const AsioCompletion&) = delete;
-  AsioCompletion& operator=(const AsioCompletion&) = delete;
   ~AsioCompletion() {
     if (!result->values) {
       result->values = aborted_values<Library, std::decay_t<Args>...>();

@@ -7,9 +7,6 @@
 namespace troupe::actors::detail {
 
 struct StreamHandle::Claim {
-  explicit Claim(const AnyRef& of) : source(of) {}
-  Claim(const Claim&) = delete;
-  Claim& operator=(const Claim&) = delete;
   ~Claim() {
     if (!is_released) {
       steer_stream(source, StreamUnread{});

@@ -25,9 +25,6 @@ Numbers& numbers() {
 
 /// Returns the number when the thread ends.
 struct Owner {
-  Owner() = default;
-  Owner(const Owner&) = delete;
-  Owner& operator=(const Owner&) = delete;
   ~Owner() {
     // Other objects of this thread may be destroyed later. They must not use the number.
     const std::uint32_t number = own_thread_number;

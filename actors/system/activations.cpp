@@ -13,9 +13,7 @@ Activations::Key Activations::key_of(const base::NodeId& node, base::ActorId act
 AnyRef Activations::ref(MessageSink& actual, ActorAddress address, RefResolver& resolver) {
   const Key key = key_of(address.node, address.actor);
   // Before the lock, because a name may drop messages, and so references, under its own.
-  ActorAddress only_name;
-  only_name.name = address.name;
-  const AnyRef by_name = resolver.ref_for(only_name);
+  const AnyRef by_name = resolver.ref_for({.node = {}, .actor = {}, .name = address.name});
   ActivationSink* sink = nullptr;
   {
     const base::MutexLock lock{mutex_};
