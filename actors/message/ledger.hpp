@@ -93,6 +93,10 @@ class Ledger {
     count_delivered();
   }
   void uncount_delivered() { add(&Counters::delivered, -1); }
+  /// A message from the stash, the store or a mailbox with a policy lies in no mailbox while its
+  /// handler runs. `change` is 1 before such a handler, and -1 after it.
+  void count_in_hand(std::int64_t change) { add(&Counters::in_hand, change); }
+  [[nodiscard]] std::uint64_t in_hand() const { return sum(&Counters::in_hand); }
   void count_spawned(KindId kind) { add(kind, &KindCounters::spawned); }
   void count_ended(KindId kind) { add(kind, &KindCounters::ended); }
   void count_dead(DeadLetter letter);
@@ -112,6 +116,7 @@ class Ledger {
     std::atomic<std::uint64_t> sent{0};
     std::atomic<std::uint64_t> delivered{0};  ///< to no handler
     std::atomic<std::uint64_t> deliveries{0};
+    std::atomic<std::uint64_t> in_hand{0};
     /// begin_second() writes those of other threads.
     mutable std::array<KindCounters, kinds_max> kinds;
   };

@@ -161,17 +161,6 @@ void Observer::note_http_request(KindId kind, int status) {
   ++figures_[kind].http_requests[status];
 }
 
-void Observer::count_in_hand(std::int64_t change) {
-  InHand* const own = in_hand_.make_own();
-  (own != nullptr ? *own : in_hand_.shared()).messages.fetch_add(change, std::memory_order_relaxed);
-}
-
-std::uint64_t Observer::in_hand() const {
-  std::int64_t sum = 0;
-  in_hand_.visit([&](const InHand& one) { sum += one.messages.load(std::memory_order_relaxed); });
-  return static_cast<std::uint64_t>(sum);
-}
-
 FiguresByKind Observer::figures() const {
   FiguresByKind all;
   {

@@ -65,12 +65,6 @@ class Observer {
   /// Adds an event about this actor.
   void note(const ActorCell& cell, Incident incident);
 
-  /// A message from the stash, the store or a mailbox with a policy lies in no mailbox while its
-  /// handler runs. `change` is 1 before such a handler, and -1 after it. This takes no lock.
-  void count_in_hand(std::int64_t change);
-  /// The sum of these changes.
-  [[nodiscard]] std::uint64_t in_hand() const;
-
   /// Only the kinds that have done anything.
   [[nodiscard]] FiguresByKind figures() const;
   [[nodiscard]] EventRing& events() { return events_; }
@@ -95,10 +89,6 @@ class Observer {
   [[nodiscard]] bool is_new_mistake(std::string_view of_class, std::string_view mistake);
 
  private:
-  struct alignas(64) InHand {
-    std::atomic<std::int64_t> messages{0};
-  };
-
   struct LoggedLines {
     base::TimePoint until = base::TimePoint::min();
     std::uint32_t count = 0;
@@ -113,7 +103,6 @@ class Observer {
   SpanBuffer spans_;
   OwnMetrics own_metrics_;
   WorkCounters work_;
-  PerThread<InHand> in_hand_;
   std::array<std::atomic<bool>, kinds_max> is_worker_kind_{};
   /// The clock's ticks plus 1, or 0 if there was none.
   std::array<std::atomic<base::Duration::rep>, kinds_max> last_starts_{};

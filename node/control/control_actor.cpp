@@ -44,7 +44,7 @@ Task<control::LedgerRow> audited_ledger(const NodeCore* core, actors::ActorSyste
     LedgerAudit::Reading reading{.before = system->quick_ledger()};
     control::LedgerRow row = core->ledger();
     reading.queued = row.in_flight;
-    reading.in_hand = system->core().observer().in_hand();
+    reading.in_hand = system->core().ledger().in_hand();
     reading.after = system->quick_ledger();
     audit.add(reading);
     if (audit.has_proof() ||

@@ -26,7 +26,7 @@ class LedgerAudit {
   struct Reading {
     actors::LedgerSnapshot before{};
     std::uint64_t queued = 0;   ///< in mailboxes, or waiting for a name
-    std::uint64_t in_hand = 0;  ///< see Observer::count_in_hand()
+    std::uint64_t in_hand = 0;  ///< see Ledger::count_in_hand()
     actors::LedgerSnapshot after{};
   };
   /// Fewer readings show no difference that lasts.
