@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/queue_mark.hpp"
 #include "store/format/entry_merger.hpp"
 #include "store/format/format.hpp"
 
@@ -53,6 +54,33 @@ std::string next_states(bool has_end) {
          (has_end ? "name<$5::bytea" : "$5::bytea=''") +
          " ORDER BY name LIMIT 2000) page ORDER BY name LIMIT $3::bigint) counted"
          " WHERE bytes-length(body)<$4::bigint ORDER BY name";
+}
+
+// $4 has a digit for each slot, the last slot first.
+constexpr const char* list_due_rows =
+    "SELECT due, name FROM troupe_state"
+    " WHERE (due, name)>($1::bigint, $2::bytea) AND due<=$3::bigint"
+    " AND get_byte($4::bytea, 255-slot)<>ascii('0') ORDER BY due, name LIMIT $5::bigint";
+// With the same parameters. To delete large values would hold up the saves, so their actor discards
+// them; see postgres_discards.hpp.
+constexpr const char* read_expired_rows =
+    "SELECT name, version, CASE WHEN NOT erased AND packed='' AND length(fields)<=8192"
+    " AND entries<=16 AND entries=marks+vals AND bytes<=32768 THEN fields END, due, checksum, marks"
+    " FROM (SELECT * FROM troupe_state"
+    " WHERE (due, name)>($1::bigint, $2::bytea) AND due<=$3::bigint"
+    " AND get_byte($4::bytea, 255-slot)<>ascii('0') ORDER BY due, name LIMIT $5::bigint) s,"
+    " LATERAL (SELECT count(*) AS entries, coalesce(sum(size), 0) AS bytes,"
+    " count(*) FILTER (WHERE substr(key, 1, 6)='queue/') AS marks,"
+    " count(*) FILTER (WHERE substr(key, 1, 7)='~value/') AS vals"
+    " FROM (SELECT key, pg_column_size(value) AS size FROM troupe_entry WHERE name=s.name"
+    " LIMIT 17) few) e ORDER BY due, name";
+static_assert(base::ExpiredState::field_bytes_max == 8192 && base::ExpiredState::entries_max == 16);
+static_assert(std::string_view{base::QueueMark::key_prefix} == "queue/");
+
+std::array<std::string, 5> parameters_of(const StateStore::DueQuery& query) {
+  return {to_bigint(to_column(query.after.time)), query.after.name,
+          to_bigint(to_column(query.until)), query.slots.to_string(),
+          to_bigint(std::min<std::uint64_t>(query.count_max, INT64_MAX))};
 }
 
 /// The server looks at so many entries for one statement.
@@ -203,6 +231,32 @@ base::Result<StateStore::Page> list_page_of(PostgresConnection& connection,
     return page.next.empty();
   };
   visit_state_rows(connection, std::max(query.prefix, query.after + '\0'), query, add);
+  return page;
+}
+
+std::vector<StateStore::Due> list_due_states(PostgresConnection& connection,
+                                             const StateStore::DueQuery& query) {
+  const PostgresRows rows = connection.run(list_due_rows, parameters_of(query));
+  std::vector<StateStore::Due> page;
+  for (int i = 0; i < rows.size(); ++i) {
+    page.push_back({rows.time(i, 0), rows.text(i, 1)});
+  }
+  return page;
+}
+
+StateTable::ExpiredStates list_expired_states(PostgresConnection& connection,
+                                              const StateStore::DueQuery& query) {
+  connection.keep_plan(read_expired_rows);
+  const PostgresRows rows = connection.run(read_expired_rows, parameters_of(query));
+  StateTable::ExpiredStates page;
+  for (int i = 0; i < rows.size(); ++i) {
+    // The checksum also fails if the fields were left out.
+    auto state = checked_state(rows, i);
+    page.push_back({.due = {rows.time(i, 3), rows.text(i, 0)},
+                    .version = rows.number(i, 1),
+                    .fields = state ? std::move(state->fields) : base::Bytes{},
+                    .has_marks = rows.number(i, 5) > 0});
+  }
   return page;
 }
 

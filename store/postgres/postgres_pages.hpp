@@ -4,6 +4,7 @@
 #include <functional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "store/postgres/postgres_connection.hpp"
 #include "store/state_table.hpp"
@@ -27,9 +28,13 @@ using VisitRow = std::function<bool(const PostgresRows& rows, int row)>;
 /// fetches at most `count_max` rows or some megabytes, and locks nothing.
 void visit_state_rows(PostgresConnection& connection, std::string from,
                       const StateStore::PageQuery& query, const VisitRow& visit);
-/// As StateTable::list_page().
+/// As StateTable::list_page(), list_due() and list_expired().
 [[nodiscard]] base::Result<StateStore::Page> list_page_of(PostgresConnection& connection,
                                                           const StateStore::PageQuery& query);
+[[nodiscard]] std::vector<StateStore::Due> list_due_states(PostgresConnection& connection,
+                                                           const StateStore::DueQuery& query);
+[[nodiscard]] StateTable::ExpiredStates list_expired_states(PostgresConnection& connection,
+                                                            const StateStore::DueQuery& query);
 
 /// For PostgresConnection::keep_plan().
 extern const char* const read_entry_pages_sql;
