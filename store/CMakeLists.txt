@@ -24,7 +24,7 @@ troupe_module(store
     commit_pace.cpp commit_pipeline.cpp gathered_calls.cpp refused_holders.cpp
     postgres/postgres_pages.cpp postgres/postgres_discards.cpp
     postgres/postgres_marks.cpp sqlite/folder_marks.cpp
-    sqlite/folder_expiry.cpp sqlite/state_copier.cpp sqlite/cut_file.cpp
+    sqlite/state_copier.cpp sqlite/cut_file.cpp
   TESTS
     group_commit.test.cpp log_sync.test.cpp
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp

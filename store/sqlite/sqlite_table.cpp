@@ -15,7 +15,6 @@
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
 #include "store/sqlite/file_list.hpp"
-#include "store/sqlite/folder_expiry.hpp"
 #include "store/sqlite/folder_marks.hpp"
 #include "store/sqlite/sqlite_upgrade.hpp"
 #include "store/sqlite/state_copier.hpp"
@@ -581,6 +580,34 @@ Result<std::vector<StateStore::Due>> SqliteTable::list_due(const StateStore::Due
   });
 }
 
+/// Fills in all but `due`. Call it within a view.
+void read_expired_state(StateFolder& folder, base::ExpiredState& state) {
+  const std::string& name = state.due.name;
+  try {
+    const NewestCopy found = folder.newest(name);
+    const StateHead& head = found.head;
+    if (!head.has_state() || head.is_erased || head.bytes > base::ExpiredState::field_bytes_max ||
+        head.entries > base::ExpiredState::entries_max) {
+      return;
+    }
+    bool is_plain = true;
+    found.file->visit_entries(name, head, "", [&](const std::string& key, const base::Bytes&) {
+      const bool is_mark = key.starts_with(base::QueueMark::key_prefix);
+      state.has_marks = state.has_marks || is_mark;
+      is_plain = is_plain && (is_mark || key.starts_with(StateStore::value_prefix));
+      return is_plain;
+    });
+    if (is_plain) {
+      state.version = head.version;
+      state.fields = found.file->read(name, head).fields;
+    }
+  } catch (const DamagedState&) {
+    return;  // the start of its actor reports it
+  } catch (const DamagedPage&) {
+    return;
+  }
+}
+
 Result<StateTable::ExpiredStates> SqliteTable::list_expired(const StateStore::DueQuery& query) {
   auto page = StateTable::list_expired(query);
   if (!page || page->empty()) {
@@ -593,9 +620,57 @@ Result<StateTable::ExpiredStates> SqliteTable::list_expired(const StateStore::Du
   });
 }
 
+std::optional<NewestCopy> copy_to_remove(StateFolder& folder, const base::StateRemoval& removal) {
+  const NewestCopy found = folder.newest(removal.due.name);
+  const bool is_unchanged = found.head.has_state() && !found.head.is_erased &&
+                            found.head.version == removal.version &&
+                            found.head.due == removal.due.time;
+  return is_unchanged && found.holder <= removal.epoch ? std::optional{found} : std::nullopt;
+}
+
+// A later holder may copy a state at the same moment. Its copy then outranks all that is written
+// here, and that holder lets it expire.
 Result<std::size_t> SqliteTable::remove_unchanged(std::span<const base::StateRemoval> removals) {
   std::size_t count = 0;
-  const auto done = attempt([&] { count = remove_unchanged_states(folder_, own(), removals); });
+  std::vector<const base::StateRemoval*> claimed;
+  const auto remove_or_claim = [&] {
+    // Otherwise a power cut could bring back an older copy, whose jobs would run again.
+    const bool are_durable = std::ranges::all_of(folder_.files(), &StateFile::is_durable);
+    for (const base::StateRemoval& each : removals) {
+      const std::optional<NewestCopy> found = copy_to_remove(folder_, each);
+      if (found && found->rows == 1 && found->file == &own() && are_durable) {
+        own().remove(each.due.name);
+        ++count;
+      } else if (found) {
+        StateHead head = own().head(each.due.name);
+        head.holder = each.epoch;
+        own().write_head(each.due.name, head);
+        own().note_stale_copies(each.due.name);
+        claimed.push_back(&each);
+      }
+    }
+  };
+  // Until the claim was committed, an earlier holder could still confirm a save in its own file.
+  // So the state is compared again (G15).
+  const auto write_tombstones = [&] {
+    for (const base::StateRemoval* const each : claimed) {
+      if (const std::optional<NewestCopy> found = copy_to_remove(folder_, *each)) {
+        const StateHead tombstone{.row = own().head(each->due.name).row,
+                                  .holder = each->epoch,
+                                  .epoch = each->epoch,
+                                  .generation = found->head.generation,
+                                  .is_erased = true};
+        own().replace(each->due.name, tombstone, {});
+        ++count;
+      }
+    }
+  };
+  const auto done = attempt([&] {
+    own().transact([&] { folder_.view(remove_or_claim, &own()); });
+    if (!claimed.empty()) {
+      own().transact([&] { folder_.view(write_tombstones, &own()); });
+    }
+  });
   return done ? Result<std::size_t>{count} : done.error();
 }
 
