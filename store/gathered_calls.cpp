@@ -6,12 +6,8 @@ namespace troupe::store {
 
 base::Result<StateTable::EntryPages> EntryReads::ask(StateTable& table,
                                                      std::span<const Query> queries) {
-  auto pages = table.read_many_entries(queries);
-  // A server may have closed an idle connection. The table then makes a new one.
-  if (!pages && pages.error().code == base::Errc::unavailable) {
-    pages = table.read_many_entries(queries);
-  }
-  return pages;
+  return with_second_try([queries](StateTable& on) { return on.read_many_entries(queries); })(
+      table);
 }
 
 base::Result<std::vector<base::Result<DueLookups::Value>>> DueLookups::ask(

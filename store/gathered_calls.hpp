@@ -15,6 +15,18 @@
 
 namespace troupe::store {
 
+/// A server may have closed an idle connection. The table then makes a new one.
+template <class Call>
+auto with_second_try(Call call) {
+  return [call = std::move(call)](StateTable& table) {
+    auto result = call(table);
+    if (!result && result.error().code == base::Errc::unavailable) {
+      return call(table);
+    }
+    return result;
+  };
+}
+
 /// The calls of StateStore::read_entries() that wait for nothing but the table.
 struct EntryReads {
   using Query = StateStore::EntryQuery;

@@ -88,18 +88,6 @@ std::size_t count_unfinished(const CommitRequests& requests) {
   return static_cast<std::size_t>(end - requests.opens.begin());
 }
 
-/// A server may have closed an idle connection. The table then makes a new one.
-template <class Call>
-auto with_second_try(Call call) {
-  return [call = std::move(call)](StateTable& table) {
-    auto result = call(table);
-    if (!result && result.error().code == Errc::unavailable) {
-      return call(table);
-    }
-    return result;
-  };
-}
-
 }  // namespace
 
 GroupCommit::GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& clock,
@@ -192,10 +180,7 @@ void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
   // A holder reads the rest of its open, and damage there keeps the actor from starting too.
   if (query.epoch != 0) {
     done = [damages = damages_, name = query.name, next = std::move(done)](Result<EntryPage> page) {
-      if (!page && page.error().code == Errc::malformed) {
-        damages->note(name, page.error().context);
-      }
-      next(std::move(page));
+      next(damages->noted(std::move(page), name));
     };
   }
   if (reader_ == nullptr) {
@@ -296,21 +281,13 @@ void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
     query.until = std::min(query.until, unsaved_due - base::Duration{1});
   }
   ask("", std::move(done), [this, query = std::move(query)](StateTable& table) {
-    auto page = table.list_due(query);
-    if (!page && page.error().code == Errc::malformed) {
-      damages_->note("", page.error().context);  // no start of an actor would report it
-    }
-    return page;
+    return damages_->noted(table.list_due(query));
   });
 }
 
 void GroupCommit::list_expired(DueQuery query, Callback<std::vector<base::ExpiredState>> done) {
   ask("", std::move(done), [this, query = std::move(query)](StateTable& table) {
-    auto page = table.list_expired(query);
-    if (!page && page.error().code == Errc::malformed) {
-      damages_->note("", page.error().context);
-    }
-    return page;
+    return damages_->noted(table.list_expired(query));
   });
 }
 

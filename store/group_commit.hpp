@@ -97,6 +97,14 @@ class GroupCommit final : public StateStore, public base::ExpiryStore {
   struct Damages {
     /// An empty text says that the state is whole.
     void note(const std::string& name, const std::string& damage);
+    /// Passes a page on, and notes its damage: no open() would report it.
+    template <class T>
+    base::Result<T> noted(base::Result<T> page, const std::string& name = {}) {
+      if (!page && page.error().code == base::Errc::malformed) {
+        note(name, page.error().context);
+      }
+      return page;
+    }
 
     base::Mutex mutex;
     std::map<std::string, std::string> by_name TROUPE_GUARDED_BY(mutex);
