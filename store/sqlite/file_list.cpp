@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <ranges>
 #include <sstream>
 #include <system_error>
 
@@ -18,11 +19,18 @@ namespace fs = std::filesystem;
 
 namespace {
 
-bool is_state_file_name(std::string_view name) {
+std::set<std::string> state_files_among(const fs::path& folder,
+                                        const std::vector<std::string>& names) {
   constexpr std::string_view begin = "state.";
   constexpr std::string_view end = ".db";
-  return name.starts_with(begin) && name.ends_with(end) &&
-         name.find_first_not_of("0123456789", begin.size()) == name.size() - end.size();
+  std::set<std::string> files;
+  for (const std::string& name : names) {
+    if (name.starts_with(begin) && name.ends_with(end) &&
+        name.find_first_not_of("0123456789", begin.size()) == name.size() - end.size()) {
+      files.insert((folder / name).string());
+    }
+  }
+  return files;
 }
 
 void require_written(const base::Result<void>& written) {
@@ -76,33 +84,21 @@ std::string owner_lock_path(const std::string& file) {
 }
 
 std::set<std::string> listed_state_files(const std::string& folder) {
-  std::set<std::string> files;
   const auto text = read_small_file(file_list_path(folder));
   if (!text && text.error().code != base::Errc::not_found) {
     throw FailedRead{text.error()};
   }
   std::istringstream list{text.value_or("")};
-  for (std::string name; list >> name;) {
-    if (is_state_file_name(name)) {
-      files.insert((fs::path{folder} / name).string());
-    }
-  }
-  return files;
+  return state_files_among(folder,
+                           std::ranges::to<std::vector>(std::views::istream<std::string>(list)));
 }
 
 std::set<std::string> present_state_files(const std::string& folder) {
-  std::set<std::string> files;
-  std::error_code error;
-  for (fs::directory_iterator at{folder, error}, end; !error && at != end; at.increment(error)) {
-    const std::string& path = at->path().native();
-    if (is_state_file_name(std::string_view{path}.substr(path.rfind('/') + 1))) {
-      files.insert(path);
-    }
+  const auto names = names_in_folder(folder);
+  if (!names) {
+    throw SqliteError{names.error().context};
   }
-  if (error) {
-    throw SqliteError{folder + ": " + error.message()};
-  }
-  return files;
+  return state_files_among(folder, *names);
 }
 
 bool is_empty_file(const std::string& file) {
