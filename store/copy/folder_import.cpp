@@ -81,9 +81,7 @@ Result<void> FolderBuilder::begin(const std::string& cluster) {
     if (fs::exists(folder_) && !fs::is_empty(folder_)) {
       return not_empty(folder_);
     }
-    if (auto made = make_draft(cluster); !made) {
-      return made;
-    }
+    TROUPE_RETURN_IF_ERROR(make_draft(cluster));
     prepare_state_file(draft_ + "/states", 1);
     file_ = std::make_unique<StateFile>(state_file_path(draft_ + "/states", 1));
     file_->connection().run("PRAGMA journal_mode=MEMORY");  // new pages need no journal
@@ -96,9 +94,7 @@ Result<void> FolderBuilder::begin(const std::string& cluster) {
 }
 
 Result<void> FolderBuilder::make_draft(const std::string& cluster) {
-  if (auto made = make_private_folder(work_); !made) {
-    return made;
-  }
+  TROUPE_RETURN_IF_ERROR(make_private_folder(work_));
   auto lock = ProcessLock::take(work_ + "/import.owner");
   if (!lock) {
     return lock.error().code == Errc::already_exists
@@ -144,10 +140,7 @@ Result<void> FolderBuilder::finish(base::ByteView names) {
     file_->commit();
     file_->connection().use_write_ahead_log();
     file_.reset();
-    if (auto begun = SharedLog::begin_with({.folder = draft_ + "/names", .boot = {}}, names);
-        !begun) {
-      return begun;
-    }
+    TROUPE_RETURN_IF_ERROR(SharedLog::begin_with({.folder = draft_ + "/names", .boot = {}}, names));
     if (std::rename(draft_.c_str(), folder_.c_str()) != 0) {
       return errno == ENOTEMPTY || errno == EEXIST ? not_empty(folder_) : system_error(folder_);
     }
@@ -160,9 +153,7 @@ Result<void> FolderBuilder::finish(base::ByteView names) {
 Result<std::unique_ptr<StoreBuilder>> import_into_folder(const std::string& folder,
                                                          const std::string& cluster) {
   auto builder = std::make_unique<FolderBuilder>(folder);
-  if (auto begun = builder->begin(cluster); !begun) {
-    return begun.error();
-  }
+  TROUPE_RETURN_IF_ERROR(builder->begin(cluster));
   return std::unique_ptr<StoreBuilder>{std::move(builder)};
 }
 

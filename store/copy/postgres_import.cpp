@@ -106,9 +106,7 @@ Result<void> PostgresBuilder::begin() {
 
 Result<void> PostgresBuilder::finish(base::ByteView names) {
   return connection_.guarded([&]() -> Result<void> {
-    if (auto written = write(); !written) {
-      return written;
-    }
+    TROUPE_RETURN_IF_ERROR(write());
     connection_.run("INSERT INTO troupe_log VALUES('names', 0)");
     connection_.run("INSERT INTO troupe_log_state VALUES('names', 0, $1::bytea)",
                     std::array{std::string{base::as_text(names)}});
@@ -121,9 +119,7 @@ Result<void> PostgresBuilder::finish(base::ByteView names) {
 
 Result<std::unique_ptr<StoreBuilder>> import_into_postgres(PostgresPlace place) {
   auto builder = std::make_unique<PostgresBuilder>(std::move(place));
-  if (auto begun = builder->begin(); !begun) {
-    return begun.error();
-  }
+  TROUPE_RETURN_IF_ERROR(builder->begin());
   return std::unique_ptr<StoreBuilder>{std::move(builder)};
 }
 

@@ -20,12 +20,8 @@ base::Result<void> upgrade_once(const FolderUpgrade& upgrade) {
   if (std::filesystem::exists(marker, ignored)) {
     return {};
   }
-  if (auto done = upgrade.steps(); !done) {
-    return done;
-  }
-  if (auto synced = sync_path(upgrade.folder); !synced) {
-    return synced;
-  }
+  TROUPE_RETURN_IF_ERROR(upgrade.steps());
+  TROUPE_RETURN_IF_ERROR(sync_path(upgrade.folder));
   return write_file_durably(marker, upgrade.text);
 }
 

@@ -81,9 +81,7 @@ base::Result<void> upgrade_all_files(const std::string& folder) {
   }
   const std::string fence = folder + "/" + first_old_lock;
   (void)::unlink(fence.c_str());
-  if (auto made = make_private_folder(fence); !made) {
-    return made;
-  }
+  TROUPE_RETURN_IF_ERROR(make_private_folder(fence));
   std::string list;
   try {
     for (const std::string& file : present_state_files(folder)) {
@@ -105,23 +103,17 @@ base::Result<void> upgrade_names_and_states(const std::string& folder) {
     return used_by_old_node(folder);
   }
   for (const std::string& part : {names, states}) {
-    if (auto made = make_private_folder(part); !made) {
-      return made;
-    }
+    TROUPE_RETURN_IF_ERROR(make_private_folder(part));
   }
   std::error_code ignored;  // then the next file cannot be made either
   for (const auto& file : std::filesystem::directory_iterator{names, ignored}) {
-    if (auto upgraded = LogFile::upgrade(file.path().string()); !upgraded) {
-      return upgraded;
-    }
+    TROUPE_RETURN_IF_ERROR(LogFile::upgrade(file.path().string()));
   }
   // An old node takes its lock before it opens the log. So it is seen here, or it is refused there.
   if (has_living_owner(names)) {
     return used_by_old_node(folder);
   }
-  if (auto made = make_unless_there(folder + names_mark, ""); !made) {
-    return made;
-  }
+  TROUPE_RETURN_IF_ERROR(make_unless_there(folder + names_mark, ""));
   return upgrade_state_files(states);
 }
 
@@ -136,13 +128,10 @@ base::Result<void> upgrade_state_files(const std::string& folder) {
 
 base::Result<void> upgrade_store_folder(const std::string& folder, const std::string& cluster) {
   const std::string present = std::to_string(store_format);
-  auto upgraded = upgrade_once({.folder = folder,
-                                .marker = "format",
-                                .text = "format " + present + "\ncluster " + cluster + "\n",
-                                .steps = [&] { return upgrade_names_and_states(folder); }});
-  if (!upgraded) {
-    return upgraded;
-  }
+  TROUPE_RETURN_IF_ERROR(upgrade_once({.folder = folder,
+                                       .marker = "format",
+                                       .text = "format " + present + "\ncluster " + cluster + "\n",
+                                       .steps = [&] { return upgrade_names_and_states(folder); }}));
   return check_store_folder(folder);
 }
 
