@@ -51,10 +51,9 @@ class Carrier {
   /// Valid during Engine::connection_frame(): the public key that the sender of the frame has
   /// proved to own. Empty if it has proved none.
   [[nodiscard]] virtual std::string sender_key() const = 0;
-  /// Later connections show this key.
-  virtual void set_own_key(const KeyPair& key) = 0;
-  /// Later connections also accept a node that listens with this key; see Keys::other_cluster.
-  virtual void set_other_cluster_key(const std::string& /*key*/) {}
+  /// Later connections show `keys.own`, and also accept a node that listens with
+  /// `keys.other_cluster`.
+  virtual void use_keys(const Keys& keys) = 0;
   /// Another node of this cluster has answered on the channel.
   virtual void note_welcome(Channel /*channel*/) {}
   /// Such a node has then failed to connect to this one. Its channel is still open.

@@ -32,7 +32,7 @@ class FakeCarrier final : public Carrier {
   }
   void dismiss(const ConnectionId& connection) override { dismissed.insert(connection); }
   [[nodiscard]] std::string sender_key() const override { return key; }
-  void set_own_key(const KeyPair&) override {}
+  void use_keys(const Keys&) override {}
   [[nodiscard]] const std::map<Channel, std::string>& open_channels() const { return open_; }
 
   std::map<Channel, std::vector<Frame>> written;

@@ -9,8 +9,7 @@ namespace troupe::transport {
 /// Connections whose key is no longer allowed end now. The session with a node stays: the node may
 /// have a new key. If it does not come back, the failure detector declares it down.
 void Engine::use_keys(Keys keys, base::TimePoint now) {
-  carrier_.set_own_key(keys.own);
-  carrier_.set_other_cluster_key(keys.other_cluster);
+  carrier_.use_keys(keys);
   allowed_ = std::move(keys.allowed);
   std::map<base::NodeId, base::Error> revoked;
   for (auto& [connection, inbound] : inbounds_) {

@@ -108,7 +108,7 @@ class Nowhere final : public transport::Carrier {
   }
   void dismiss(const transport::ConnectionId&) override {}
   [[nodiscard]] std::string sender_key() const override { return {}; }
-  void set_own_key(const transport::KeyPair&) override {}
+  void use_keys(const transport::Keys&) override {}
   transport::Channel latest = 0;
 };
 

@@ -95,7 +95,7 @@ class MemoryTransport final : public Transport, private Carrier, private MemoryP
   }
   void dismiss(const ConnectionId& /*connection*/) override {}  // costs nothing here
   [[nodiscard]] std::string sender_key() const override { return sender_key_; }
-  void set_own_key(const KeyPair& key) override { own_key_ = key.public_key; }
+  void use_keys(const Keys& keys) override { own_key_ = keys.own.public_key; }
 
   // Reports of the network. Each one lets the engine finish its work.
   void opened(Channel channel) override {

@@ -36,12 +36,6 @@ class ZmqOutbounds {
 
   /// For later connections. None: they are not encrypted.
   void set_keys(ConnectionKeys keys) { keys_ = std::move(keys); }
-  /// See ConnectionKeys::other_cluster. No effect without keys.
-  void set_other_cluster(const std::string& key) {
-    if (keys_) {
-      keys_->other_cluster = key;
-    }
-  }
 
   // As the functions of Carrier.
   void open(Channel channel, const std::string& address);

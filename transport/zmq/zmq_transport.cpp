@@ -107,12 +107,11 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
     strangers_at_ = {};
   }
   [[nodiscard]] std::string sender_key() const override { return key_of_sender(frame_); }
-  void set_own_key(const KeyPair& key) override {
+  void use_keys(const Keys& keys) override {
     if (options_.cluster_key) {
-      outbounds_.set_keys({options_.cluster_key->public_key, key});
+      outbounds_.set_keys({options_.cluster_key->public_key, keys.own, keys.other_cluster});
     }
   }
-  void set_other_cluster_key(const std::string& key) override { outbounds_.set_other_cluster(key); }
   void note_welcome(Channel channel) override {
     welcomed_at_ = clock_.now();
     outbounds_.note_welcome(channel);
