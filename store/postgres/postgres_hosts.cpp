@@ -11,6 +11,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstddef>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -24,15 +25,8 @@ constexpr int refused_dials_max = 8;
 
 /// Never empty.
 std::vector<std::string> split_at_commas(const std::string& text) {
-  std::vector<std::string> parts(1);
-  for (const char c : text) {
-    if (c == ',') {
-      parts.emplace_back();
-    } else {
-      parts.back() += c;
-    }
-  }
-  return parts;
+  return text.empty() ? std::vector{text}
+                      : std::ranges::to<std::vector<std::string>>(std::views::split(text, ','));
 }
 
 std::vector<std::string> addresses_of(const std::string& name) {
@@ -113,13 +107,11 @@ bool PostgresHosts::advance(std::vector<Attempt>& attempts) {
 
 std::string error_of(const pg_conn* connection) {
   std::string lines;
-  std::string_view text = PQerrorMessage(connection);
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
+  for (const auto part : std::views::split(std::string_view{PQerrorMessage(connection)}, '\n')) {
+    const std::string_view line{part};
     if (!line.empty() && !line.starts_with('\t')) {
       lines.append(lines.empty() ? "" : "; ").append(line);
     }
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
   }
   return lines;
 }
