@@ -43,43 +43,16 @@ constexpr const char* next_entries =
     " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
     " WHERE bytes-length(value)<=$4::bigint ORDER BY name, key";
 
-/// Goes through all entries in the order of their names and keys, some megabytes at a time.
-class EntryCursor {
- public:
-  explicit EntryCursor(PostgresConnection& connection) : connection_(connection) { fetch("", ""); }
-
-  [[nodiscard]] bool has_entry() const { return row_ < rows_.size(); }
-  void next() {
-    if (row_ + 1 < rows_.size()) {
-      ++row_;
-    } else {
-      fetch(name(), key() + '\0');
-    }
-  }
-  [[nodiscard]] std::string name() const { return rows_.text(row_, 0); }
-  [[nodiscard]] std::string key() const { return rows_.text(row_, 1); }
-  [[nodiscard]] base::Result<base::Bytes> value() const {
-    base::Bytes bytes = rows_.bytes(row_, 2);
-    if (entry_checksum(name(), key(), bytes) != rows_.number(row_, 3)) {
-      return damaged_state("PostgreSQL, table troupe_entry", name());
-    }
-    return bytes;
-  }
-
- private:
-  void fetch(const std::string& from_name, const std::string& from_key) {
-    rows_ = connection_.run(next_entries, std::array{from_name, from_key, to_bigint(page_rows_max),
-                                                     to_bigint(StateStore::page_bytes_max)});
-    row_ = 0;
-  }
-
-  PostgresConnection& connection_;
-  PostgresRows rows_{nullptr};
-  int row_ = 0;
-};
+/// Some megabytes of entries, in the order of their names and keys.
+PostgresRows entries_from(PostgresConnection& connection, const std::string& name,
+                          const std::string& key) {
+  return connection.run(next_entries, std::array{name, key, to_bigint(page_rows_max),
+                                                 to_bigint(StateStore::page_bytes_max)});
+}
 
 void visit_rows(PostgresConnection& connection, StoreVisitor& visitor) {
-  EntryCursor entries{connection};
+  PostgresRows entries = entries_from(connection, "", "");
+  int entry = 0;  // the next one
   const auto visit = [&](const PostgresRows& rows, int row) {
     const std::string name = rows.text(row, 0);
     auto state = checked_state(rows, row);
@@ -97,11 +70,18 @@ void visit_rows(PostgresConnection& connection, StoreVisitor& visitor) {
                          visitor.on_entry(key, value);
                          return true;
                        }};
-    for (; entries.has_entry() && entries.name() <= name; entries.next()) {
-      if (const auto value = entries.value(); !value) {
-        visitor.on_damage(value.error().context);
-      } else if (is_visited && entries.name() == name) {
-        merger.add_row(entries.key(), *value);
+    while (entry < entries.size() && entries.text(entry, 0) <= name) {
+      const std::string owner = entries.text(entry, 0);
+      const std::string key = entries.text(entry, 1);
+      base::Bytes value = entries.bytes(entry, 2);
+      if (entry_checksum(owner, key, value) != entries.number(entry, 3)) {
+        visitor.on_damage(damaged_state("PostgreSQL, table troupe_entry", owner).context);
+      } else if (is_visited && owner == name) {
+        merger.add_row(key, std::move(value));
+      }
+      if (++entry == entries.size()) {
+        entries = entries_from(connection, owner, key + '\0');
+        entry = 0;
       }
     }
     merger.finish();
