@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include "base/check.hpp"
 #include "base/name_hash.hpp"
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::base {
 
@@ -16,13 +16,6 @@ namespace {
 /// As they are stored, by JobState. A slash stands for a state without marks.
 constexpr std::string_view state_letters = "w/rpsbx/f/";
 constexpr std::int64_t highest_priority = std::numeric_limits<int>::max();
-
-template <class Number>
-bool read_digits(std::string_view text, Number& number, int base = 16) {
-  const char* const end = std::to_address(text.end());
-  const auto [stop, error] = std::from_chars(std::to_address(text.begin()), end, number, base);
-  return error == std::errc{} && stop == end;
-}
 
 /// A wrong clock must not shift the parts behind a time.
 std::int64_t within_digits(std::int64_t time, std::size_t digits) {
@@ -65,20 +58,24 @@ std::optional<QueueMark> QueueMark::parse(std::string_view key) {
   if (state == std::string_view::npos || key[slash + 1] == '/') {
     return std::nullopt;
   }
-  QueueMark mark{.state = static_cast<JobState>(state)};
+  std::string pool;
   for (std::size_t at = key_prefix.size(); at < slash; at += key[at] == '%' ? 3U : 1U) {
-    mark.pool += key.substr(at).starts_with("%2F") ? '/' : key[at];
+    pool += key.substr(at).starts_with("%2F") ? '/' : key[at];
   }
   const std::string_view parts = key.substr(slash + 3);
-  std::int64_t rank = 0;
-  if (!read_digits(parts.substr(0, turn_at), rank) ||
-      !read_digits(parts.substr(turn_at, oldest_at - turn_at), mark.turn_us) ||
-      !read_digits(parts.substr(oldest_at, slot_at - oldest_at), mark.oldest_ms) ||
-      !read_digits(parts.substr(count_at), mark.count, 10)) {
+  const auto rank = parse_number<std::int64_t>(parts.substr(0, turn_at), 16);
+  const auto turn = parse_number<std::int64_t>(parts.substr(turn_at, oldest_at - turn_at), 16);
+  const auto oldest = parse_number<std::int64_t>(parts.substr(oldest_at, slot_at - oldest_at), 16);
+  const auto count = parse_number<std::uint64_t>(parts.substr(count_at));
+  if (!rank || !turn || !oldest || !count) {
     return std::nullopt;
   }
-  mark.priority = static_cast<int>(highest_priority - rank);
-  return mark;
+  return QueueMark{std::move(pool),
+                   static_cast<JobState>(state),
+                   static_cast<int>(highest_priority - *rank),
+                   *turn,
+                   *oldest,
+                   *count};
 }
 
 void MarkSum::add(const MarkSum& more) {

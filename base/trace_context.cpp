@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include "base/text/classic_locale.hpp"
 
 namespace troupe::base {
 
@@ -29,9 +29,7 @@ std::optional<TraceContext> trace_of_caller(std::string_view header) {
     }
   }
   const auto number = [&](std::size_t at, std::size_t length) {
-    std::uint64_t value = 0;
-    std::from_chars(header.data() + at, header.data() + at + length, value, 16);
-    return value;
+    return parse_number<std::uint64_t>(header.substr(at, length), 16).value_or(0);
   };
   const std::uint64_t depth = (number(53, 2) & 1U) != 0 ? 0 : depth_of_unsampled;
   const TraceContext context{number(3, 16), number(19, 16), number(36, 16), depth};

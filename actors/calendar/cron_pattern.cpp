@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <charconv>
 #include <optional>
 #include <string>
 #include <utility>
@@ -148,11 +147,9 @@ class CronReader {
     if (named) {
       return *named;
     }
-    unsigned number = 0;
-    const char* const end = word.data() + word.size();
-    const auto read = std::from_chars(word.data(), end, number);
-    if (read.ec == std::errc{} && read.ptr == end && number >= field.min && number <= field.max) {
-      return number;
+    if (const auto number = base::parse_number<unsigned>(word);
+        number && *number >= field.min && *number <= field.max) {
+      return *number;
     }
     std::string example = field.has_last ? ", or L for the last one" : "";
     if (!field.words.empty()) {

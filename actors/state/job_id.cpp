@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "base/text/classic_locale.hpp"
 
 namespace troupe::actors {
@@ -29,13 +27,11 @@ std::string job_id(std::string_view sender, DeliverySerial serial, std::uint64_t
 
 std::optional<BatchJobId> BatchJobId::parse(std::string_view text) {
   const std::size_t slash = text.rfind('/');
-  if (slash == std::string_view::npos || slash == 0) {
+  const auto index = base::parse_number<std::uint64_t>(text.substr(slash + 1));
+  if (slash == std::string_view::npos || slash == 0 || !index) {
     return std::nullopt;
   }
-  BatchJobId id{std::string{text.substr(0, slash)}};
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data() + slash + 1, last, id.index);
-  return error == std::errc{} && end == last ? std::optional{std::move(id)} : std::nullopt;
+  return BatchJobId{std::string{text.substr(0, slash)}, *index};
 }
 
 }  // namespace troupe::actors

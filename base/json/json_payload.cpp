@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -12,6 +11,7 @@
 #include "base/json/json.hpp"
 #include "base/json/type_text.hpp"
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 #include "base/text/suggest.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/enum_names.hpp"
@@ -511,12 +511,10 @@ base::Result<base::CompactValue> encode_compact(const Structs& structs, std::str
 }
 
 std::optional<Value> parse_integer(std::string_view text) {
-  const auto read = [text](auto number) -> std::optional<Value> {
-    const auto [stop, failure] = std::from_chars(text.begin(), text.end(), number);
-    return failure == std::errc{} && stop == text.end() ? std::optional{Value{number}}
-                                                        : std::nullopt;
-  };
-  return text.starts_with('-') ? read(std::int64_t{}) : read(std::uint64_t{});
+  if (text.starts_with('-')) {
+    return parse_number<std::int64_t>(text);
+  }
+  return parse_number<std::uint64_t>(text);
 }
 
 bool lacks_unit(std::string_view duration) {

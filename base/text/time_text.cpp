@@ -7,6 +7,8 @@
 #include <cmath>
 #include <numeric>
 
+#include "base/text/classic_locale.hpp"
+
 namespace troupe::base {
 
 namespace {
@@ -31,18 +33,12 @@ constexpr std::size_t exact_units = 4;  // the first ones, the longest first
 
 /// Takes a number with this many digits off the front, and then the text `end`.
 bool take(std::string_view& text, std::size_t digits, std::string_view end, int& number) {
-  if (text.size() < digits || text.front() < '0') {
+  const auto read = parse_number<unsigned>(text.substr(0, digits));
+  if (!read || text.size() < digits || !text.substr(digits).starts_with(end)) {
     return false;
   }
-  const char* const stop = text.data() + digits;
-  if (std::from_chars(text.data(), stop, number).ptr != stop) {
-    return false;
-  }
-  text.remove_prefix(digits);
-  if (!text.starts_with(end)) {
-    return false;
-  }
-  text.remove_prefix(end.size());
+  number = static_cast<int>(*read);
+  text.remove_prefix(digits + end.size());
   return true;
 }
 
@@ -94,20 +90,18 @@ std::optional<TimeCount> parse_far_duration(std::string_view text) {
   do {
     // For this type, the library of GCC 12 reads on to a final zero, so it gets a copy.
     const std::string copy{take_front(text.find_first_not_of(digits))};
-    const char* const end = copy.data() + copy.size();
-    long double number = 0;
-    const auto [stop, error] = std::from_chars(copy.data(), end, number, std::chars_format::fixed);
+    const auto number = parse_number<long double>(copy, std::chars_format::fixed);
     const std::string_view name = take_front(text.find_first_of(digits));
     const auto* const unit = std::ranges::find(units, name, &Unit::name);
     // "1h30" could mean minutes or seconds, and "5s5s" is a slip.
-    if (error != std::errc{} || stop != end || unit == units.end() || unit->length >= before ||
+    if (!number || unit == units.end() || unit->length >= before ||
         (name.empty() && before != Duration::max())) {
       return std::nullopt;
     }
     before = unit->length;
     const std::int64_t num = std::max<std::int64_t>(before / 1s, 1);
     const std::int64_t den = std::max<std::int64_t>(1s / before, 1);
-    sum = {sum.in_unit(num, den) + (is_negative ? -number : number), num, den};
+    sum = {sum.in_unit(num, den) + (is_negative ? -*number : *number), num, den};
   } while (!text.empty());
   return sum;
 }
