@@ -1,5 +1,7 @@
 #include "actors/testing/model/explorer.hpp"
 
+#include <ucontext.h>
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -10,7 +12,9 @@
 #include <stdexcept>
 #include <utility>
 
-#include "actors/testing/model/fiber.hpp"
+#if defined(__SANITIZE_ADDRESS__)
+#include <sanitizer/common_interface_defs.h>
+#endif
 
 namespace troupe::testing {
 
@@ -22,6 +26,59 @@ constexpr std::uint32_t equal_loads_max = 3;
 constexpr std::uint64_t schedules_max = 5'000'000;
 /// The longest schedule. A longer one is a failure: its threads keep each other busy.
 constexpr std::uint32_t steps_max = 5'000;
+
+/// A function with a stack of its own. It runs during resume(), until it pauses or returns. It must
+/// not throw. The fiber must not move meanwhile.
+class Fiber {
+ public:
+  /// Sets the function for the next resume(). A finished fiber may start again.
+  void start(std::function<void()> function) {
+    function_ = std::move(function);
+    getcontext(&own_.context);
+    own_.context.uc_stack = {.ss_sp = stack_.data(), .ss_flags = 0, .ss_size = stack_.size()};
+    makecontext(&own_.context, &Fiber::run, 0);
+  }
+  void resume() {
+    begun = this;
+    switch_side(resumer_, own_, false);
+  }
+  /// Called by the function: returns to the caller of resume(), and continues at the next one.
+  void pause() { switch_side(own_, resumer_, is_finished()); }
+  [[nodiscard]] bool is_finished() const { return !function_; }
+
+ private:
+  struct Side {
+    const void* stack = nullptr;  ///< for AddressSanitizer, as is its size
+    std::size_t stack_bytes = 0;
+    ucontext_t context{};
+  };
+
+  static void run() {
+    Fiber& self = *begun;
+#if defined(__SANITIZE_ADDRESS__)
+    __sanitizer_finish_switch_fiber(nullptr, &self.resumer_.stack, &self.resumer_.stack_bytes);
+#endif
+    self.function_();
+    self.function_ = nullptr;
+    self.pause();
+  }
+  static void switch_side(Side& from, Side& to, [[maybe_unused]] bool is_for_ever) {
+#if defined(__SANITIZE_ADDRESS__)
+    void* fake = nullptr;
+    __sanitizer_start_switch_fiber(is_for_ever ? nullptr : &fake, to.stack, to.stack_bytes);
+    swapcontext(&from.context, &to.context);
+    __sanitizer_finish_switch_fiber(fake, &to.stack, &to.stack_bytes);
+#else
+    swapcontext(&from.context, &to.context);
+#endif
+  }
+
+  static inline thread_local Fiber* begun = nullptr;
+  std::vector<std::byte> stack_ = std::vector<std::byte>(std::size_t{256} << 10U);
+  Side own_{stack_.data(), stack_.size()};
+  Side resumer_;
+  std::function<void()> function_;
+};
 
 /// Thrown to end a fiber whose schedule is over.
 struct Ended {};
