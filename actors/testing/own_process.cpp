@@ -15,23 +15,16 @@ namespace troupe::testing::detail {
 namespace {
 
 /// `type` is as in base::FieldSchema. `seen` ends the search in a struct that contains itself.
-bool has_reference(const base::json::Structs& structs, std::string_view type,
-                   std::set<std::string_view>& seen) {
-  if (type == "ref") {
-    return true;
+bool has_reference(const base::json::Structs& structs, const std::string& type,
+                   std::set<std::string>& seen) {
+  const std::string inner = base::innermost_type(type);
+  const auto found = std::ranges::find(structs, inner, &base::StructSchema::name);
+  if (found == structs.end() || !seen.insert(inner).second) {
+    return inner == "ref";
   }
-  if (!seen.insert(type).second) {
-    return false;
-  }
-  if (const auto found = std::ranges::find(structs, type, &base::StructSchema::name);
-      found != structs.end()) {
-    return std::ranges::any_of(found->fields, [&](const base::FieldSchema& field) {
-      return has_reference(structs, field.type, seen);
-    });
-  }
-  const std::size_t open = type.find('<');
-  return open != std::string_view::npos &&
-         has_reference(structs, type.substr(open + 1, type.size() - open - 2), seen);
+  return std::ranges::any_of(found->fields, [&](const base::FieldSchema& field) {
+    return has_reference(structs, field.type, seen);
+  });
 }
 
 }  // namespace
@@ -40,7 +33,7 @@ void check_process_messages(const std::string& names, const actors::ActorType& t
   const actors::ProtocolInfo protocol = type.protocol();
   for (const actors::MessageInfo& message : protocol.messages) {
     const std::string where = message.name + " to '" + names + "': ";
-    if (std::set<std::string_view> seen; has_reference(protocol.structs, message.name, seen)) {
+    if (std::set<std::string> seen; has_reference(protocol.structs, message.name, seen)) {
       throw Failure{where + std::string{actors::process_rule::no_reference}};
     }
     if (base::json::is_stream(protocol.structs, message.reply)) {

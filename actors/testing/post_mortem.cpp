@@ -13,6 +13,7 @@
 
 #include "actors/scheduler/thread_guard.hpp"
 #include "actors/testing/failure.hpp"
+#include "base/line_writer.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::testing::detail {
@@ -27,13 +28,9 @@ constinit thread_local PostMortem* innermost = nullptr;
 std::array<struct sigaction, fatal_signals.size()> earlier_actions{};
 
 void write_all(std::string_view text) {
-  while (!text.empty()) {
-    const auto written = ::write(STDERR_FILENO, text.data(), text.size());
-    if (written <= 0) {
-      return;
-    }
-    text.remove_prefix(static_cast<std::size_t>(written));
-  }
+  base::LineWriter out{STDERR_FILENO};
+  out.wait_for_reader();
+  (void)out.write(text);
 }
 
 }  // namespace

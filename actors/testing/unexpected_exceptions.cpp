@@ -20,9 +20,7 @@ void UnexpectedExceptions::allow(std::string part) {
 }
 
 void UnexpectedExceptions::note(std::string_view thrower, std::string_view text) {
-  const auto covers = [text](const std::string& part) {
-    return text.find(part) != std::string_view::npos;
-  };
+  const auto covers = [text](const std::string& part) { return text.contains(part); };
   if (std::ranges::none_of(allowed_, covers) && throwers_.size() < exceptions_kept_max &&
       throwers_.try_emplace(std::string{text}, thrower).second) {
     (void)std::fputs(fmt::format("this test will fail: {} threw: {}\n", thrower, text).c_str(),
