@@ -387,26 +387,17 @@ bool WireReader::skip() {
     case Kind::text: return source.bytes(0xD9, bytes) || fail(more_bytes);
     case Kind::binary: return binary(bytes);
     case Kind::array:
-      if (!enter_array(count)) {
-        return false;
-      }
-      break;
-    case Kind::map:
-      if (!enter_map(count)) {
-        return false;
-      }
-      count *= 2;
-      break;
+    case Kind::map: break;
     case Kind::extension: return fail("a type of the wire format's list");
     case Kind::end: return fail("one more value");
   }
-  for (std::uint32_t i = 0; i < count; ++i) {
-    if (!skip()) {
-      return false;
-    }
+  const bool is_map = peek() == Kind::map;
+  bool ok = is_map ? enter_map(count) : enter_array(count);
+  for (; ok && count > 0; --count) {
+    ok = (!is_map || skip()) && skip();
   }
   leave();
-  return true;
+  return ok;
 }
 
 std::string exceeded_limit(ByteView value, WireLimits limits) {

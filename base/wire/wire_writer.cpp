@@ -88,11 +88,7 @@ void WireWriter::nil() {
 
 void WireWriter::boolean(bool value) {
   reserve(header_bytes_max);
-  if (value) {
-    Packer{*this}.pack_true();
-  } else {
-    Packer{*this}.pack_false();
-  }
+  *at_++ = value ? std::byte{0xC3} : std::byte{0xC2};
 }
 
 void WireWriter::unsigned_integer(std::uint64_t value) {
@@ -187,9 +183,7 @@ void WireWriter::text(std::string_view value) {
   if (value.size() < 0x20) {
     *at_++ = static_cast<std::byte>(0xA0 + value.size());
   } else if (value.size() <= 0xFF) {
-    at_[0] = std::byte{0xD9};
-    at_[1] = static_cast<std::byte>(value.size());
-    at_ += 2;
+    put<1>(0xD9, value.size());
   } else {
     Packer{*this}.pack_str(length(value.size()));
   }
