@@ -17,6 +17,7 @@ struct TransitBudget::Account : std::enable_shared_from_this<Account> {
   struct Share {
     std::size_t used = 0;
     std::multimap<int, Request, std::greater<>> waiting;  ///< by priority
+    [[nodiscard]] bool has_waiting() const { return !waiting.empty(); }
   };
   using Shares = std::array<Share, use_names.size()>;
 
@@ -45,7 +46,6 @@ struct TransitBudget::Account : std::enable_shared_from_this<Account> {
       Share& share = shares.at(number);
       if (!share.waiting.empty() && fits(share, share.waiting.begin()->second.bytes)) {
         Request request = std::move(share.waiting.extract(share.waiting.begin()).mapped());
-        --waiting_count;
         share.used += request.bytes;
         booking.account_ = shared_from_this();
         booking.bytes_ = request.bytes;
@@ -82,7 +82,6 @@ struct TransitBudget::Account : std::enable_shared_from_this<Account> {
   Mutex mutex;
   std::size_t limit TROUPE_GUARDED_BY(mutex) = limit_default;
   Shares shares TROUPE_GUARDED_BY(mutex);
-  std::size_t waiting_count TROUPE_GUARDED_BY(mutex) = 0;
   std::map<int, std::size_t> ranks TROUPE_GUARDED_BY(mutex);  ///< how many bookings have each
   bool is_granting TROUPE_GUARDED_BY(mutex) = false;
 };
@@ -111,7 +110,7 @@ void TransitBudget::Booking::resize(std::size_t bytes) {
     const MutexLock lock{account.mutex};
     std::size_t& used = account.of(use_).used;
     used = used - std::exchange(bytes_, bytes) + bytes;
-    may_grant = may_grant && account.waiting_count > 0;
+    may_grant = may_grant && std::ranges::any_of(account.shares, &Account::Share::has_waiting);
   }
   if (may_grant) {
     account.grant();
@@ -155,7 +154,6 @@ TransitBudget::~TransitBudget() {
   for (std::size_t number = 0; number < dropped.size(); ++number) {
     dropped.at(number).waiting.swap(account_->shares.at(number).waiting);
   }
-  account_->waiting_count = 0;
 }
 
 void TransitBudget::set_limit(std::size_t bytes) {
@@ -170,7 +168,6 @@ void TransitBudget::book(Use use, std::size_t bytes, int priority, Granted grant
   {
     const MutexLock lock{account_->mutex};
     account_->of(use).waiting.emplace(priority, Account::Request{bytes, std::move(granted)});
-    ++account_->waiting_count;
   }
   account_->grant();
 }

@@ -44,8 +44,6 @@ class TransitBudget {
       swap(other);
       return *this;
     }
-    Booking(const Booking&) = delete;
-    Booking& operator=(const Booking&) = delete;
     ~Booking();
 
     /// For bytes that are in memory already, so it may pass the limit.
