@@ -28,14 +28,10 @@ base::Result<void> WorkTables::load(base::StateStore::State& opened) {
   opened.entries[std::string{ReminderEntry::field}] =
       take_field(opened.fields, ReminderEntry::field);
   for (const auto& [key, entry] : opened.entries) {
-    if (entry.empty()) {
-      continue;
-    }
-    if (auto loaded =
-            load_into<Outbox, Deduplicator, Reminders, StoredCommands, FailureNotes, QueueMarks>(
-                key, entry);
-        !loaded) {
-      return loaded;
+    if (!entry.empty()) {
+      TROUPE_RETURN_IF_ERROR(
+          load_into<Outbox, Deduplicator, Reminders, StoredCommands, FailureNotes, QueueMarks>(
+              key, entry));
     }
   }
   if (opened.lacks_senders) {
