@@ -348,17 +348,11 @@ void write_untyped(base::WireWriter& out, const Value& value, WholeFloats whole)
         using Held = std::remove_cvref_t<decltype(held)>;
         if constexpr (std::is_same_v<Held, std::monostate>) {
           out.nil();
-        } else if constexpr (std::is_same_v<Held, bool>) {
-          out.boolean(held);
-        } else if constexpr (std::is_same_v<Held, std::int64_t>) {
-          out.signed_integer(held);
-        } else if constexpr (std::is_same_v<Held, std::uint64_t>) {
-          out.unsigned_integer(held);
         } else if constexpr (std::is_same_v<Held, double>) {
           whole == WholeFloats::as_floats ? base::detail::write_float64(out, held)
                                           : out.floating(held);
-        } else if constexpr (std::is_same_v<Held, std::string>) {
-          out.text(held);
+        } else if constexpr (base::detail::BuiltinField<Held>) {
+          base::wire_encode(out, held);
         } else if constexpr (std::is_same_v<Held, Value::List>) {
           out.array(held.size());
           for (const auto& element : held) {
