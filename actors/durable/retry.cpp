@@ -5,6 +5,7 @@
 
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/work_phase.hpp"
+#include "base/text/characters.hpp"
 
 namespace troupe::actors {
 
@@ -137,10 +138,7 @@ std::string cut_reason(std::string_view reason, std::size_t bytes_max) {
   if (reason.size() <= bytes_max) {
     return std::string{reason};
   }
-  std::size_t end = bytes_max - mark.size();
-  while (end > 0 && (static_cast<unsigned char>(reason[end]) & 0xC0U) == 0x80U) {
-    --end;  // not inside a character of UTF-8
-  }
+  const std::size_t end = base::start_of_character(reason, bytes_max - mark.size());
   return std::string{reason.substr(0, end)}.append(mark);
 }
 

@@ -62,11 +62,7 @@ const base::StructSchema* find_struct(const Structs& structs, std::string_view n
 std::string shown(const Value& value) {
   std::string text = to_json(value);
   if (text.size() > shown_letters_max) {
-    std::size_t length = shown_letters_max;
-    while (length > 0 && (static_cast<unsigned char>(text[length]) & 0xC0U) == 0x80U) {
-      --length;
-    }
-    text = text.substr(0, length) + "…";
+    text = text.substr(0, start_of_character(text, shown_letters_max)) + "…";
   }
   return text;
 }

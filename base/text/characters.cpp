@@ -56,19 +56,19 @@ std::string_view without_bom(std::string_view text) {
   return text.substr(text.starts_with(mark) ? mark.size() : 0);
 }
 
+std::size_t start_of_character(std::string_view text, std::size_t at) {
+  for (int i = 0; i < 3 && at > 0 && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U; ++i) {
+    --at;
+  }
+  return at;
+}
+
 std::string abridged(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max) {
     return std::string{text};
   }
-  const auto start_of_character = [text](std::size_t at) {
-    for (int i = 0; i < 3 && at > 0 && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U;
-         ++i) {
-      --at;
-    }
-    return at;
-  };
-  return std::string{text.substr(0, start_of_character(bytes_max / 2))} + "…" +
-         std::string{text.substr(start_of_character(text.size() - 1 - bytes_max / 2))};
+  return std::string{text.substr(0, start_of_character(text, bytes_max / 2))} + "…" +
+         std::string{text.substr(start_of_character(text, text.size() - 1 - bytes_max / 2))};
 }
 
 std::string escaped(std::string_view text, std::string_view kept) {

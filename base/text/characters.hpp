@@ -20,6 +20,8 @@ namespace troupe::base {
 /// The text without the byte order mark that some editors put first.
 [[nodiscard]] std::string_view without_bom(std::string_view text);
 
+/// Where the character with this byte begins. Requires a byte of the text.
+[[nodiscard]] std::size_t start_of_character(std::string_view text, std::size_t at);
 /// The text, with "…" in place of its middle if it has more than `bytes_max` bytes.
 [[nodiscard]] std::string abridged(std::string_view text, std::size_t bytes_max = 300);
 /// Writes control characters, except those in `kept`, and bytes that are not UTF-8 like \x0a.
