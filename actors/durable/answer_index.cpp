@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/random.hpp"
 #include "base/wire/message.hpp"
 
 namespace troupe::actors {
@@ -50,11 +51,7 @@ std::size_t first_item_from(const AnswerIndex::Page& page, std::uint64_t item) {
 }  // namespace
 
 std::uint64_t AnswerIndex::hash_of(std::string_view id) {
-  std::uint64_t hash = base::fnv1a_64(id);
-  // The finalizer of SplitMix64 spreads close ids.
-  hash = (hash ^ (hash >> 30U)) * 0xBF58476D1CE4E5B9U;
-  hash = (hash ^ (hash >> 27U)) * 0x94D049BB133111EBU;
-  return hash ^ (hash >> 31U);
+  return base::spread_bits(base::fnv1a_64(id));
 }
 
 base::Result<void> AnswerIndex::load(std::string_view key, const base::Bytes& entry) {
