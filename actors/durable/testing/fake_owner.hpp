@@ -1,5 +1,7 @@
 #pragma once
 
+#include <fmt/ranges.h>
+
 #include <deque>
 #include <map>
 #include <memory>
@@ -357,12 +359,7 @@ struct Coin {
 }
 
 [[nodiscard]] inline std::string hex_of(base::ByteView bytes) {
-  std::string text;
-  for (const std::byte each : bytes) {
-    text += "0123456789abcdef"[static_cast<unsigned>(each) >> 4U];
-    text += "0123456789abcdef"[static_cast<unsigned>(each) & 15U];
-  }
-  return text;
+  return fmt::format("{:02x}", fmt::join(bytes, ""));
 }
 
 }  // namespace troupe::actors::testing
