@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <iterator>
 #include <utility>
@@ -12,6 +11,7 @@
 #include "actors/observe/work_counters.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 #include "base/text/time_text.hpp"
 #include "jobs/admin/job_views.hpp"
 #include "jobs/admin/work_desk.hpp"
@@ -49,14 +49,11 @@ std::optional<EndedJobsPage::Cursor> EndedJobsPage::Cursor::parse(const std::str
   if (colon == std::string::npos || text.find_first_of("ahlm") != 0) {
     return std::nullopt;
   }
-  Cursor cursor{static_cast<Source>(text.front()), text.substr(colon + 1)};
-  if (colon > 1) {
-    const auto [end, error] = std::from_chars(&text[1], &text[colon], cursor.within.emplace());
-    if (error != std::errc{} || end != &text[colon]) {
-      return std::nullopt;
-    }
+  const auto within = base::parse_number<std::uint64_t>(text.substr(1, colon - 1));
+  if (colon > 1 && !within) {
+    return std::nullopt;
   }
-  return cursor;
+  return Cursor{static_cast<Source>(text.front()), text.substr(colon + 1), within};
 }
 
 EndedJobsPage::EndedJobsPage(const StoredValues& store, base::WallTime now,

@@ -2,24 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <utility>
 
 #include "actors/state/job_id.hpp"
+#include "base/text/classic_locale.hpp"
 #include "base/text/percent_encoding.hpp"
 
 namespace troupe::node {
-
-namespace {
-
-/// False unless the whole text is a number.
-template <class Number>
-bool read_id_number(std::string_view text, Number& number) {
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc{} && end == text.end();
-}
-
-}  // namespace
 
 std::string WorkId::text() const {
   std::string id;
@@ -51,10 +40,12 @@ std::optional<WorkId> WorkId::parse(std::string_view text) {
     return id;
   }
   const std::size_t dot = rest.find('.');
-  if (dot == std::string_view::npos || !read_id_number(rest.substr(0, dot), id.serial.epoch) ||
-      !read_id_number(rest.substr(dot + 1), id.serial.number)) {
+  const auto epoch = base::parse_number<std::uint64_t>(rest.substr(0, dot));
+  const auto number = base::parse_number<std::uint64_t>(rest.substr(dot + 1));
+  if (dot == std::string_view::npos || !epoch || !number) {
     return std::nullopt;
   }
+  id.serial = {*epoch, *number};
   return id;
 }
 
