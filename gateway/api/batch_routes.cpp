@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/text/classic_locale.hpp"
 #include "gateway/api/request.hpp"
 #include "gateway/api/request_json.hpp"
 
@@ -179,7 +180,7 @@ Checked<std::uint64_t> first_event_of(const Request& request, const control::Bat
   if (text.empty()) {
     return position_in(batch, request.route.from);
   }
-  const auto last = parse_count(text);
+  const auto last = base::parse_number<std::uint64_t>(text);
   if (!last || *last == std::numeric_limits<std::uint64_t>::max()) {
     return bad_request("Last-Event-ID is the position of a result");
   }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <optional>
 #include <set>
@@ -81,7 +80,7 @@ std::string_view set_parameter(Route& route, std::string_view name, const std::s
     (name == "since" ? route.since : route.until) = time;
     return time ? "" : "a time such as 2026-12-28T22:00:00Z";
   }
-  const auto count = parse_count(value);
+  const auto count = base::parse_number<std::uint64_t>(value);
   if (count && name == "from") {
     route.from = *count;
   } else if (count) {
@@ -151,7 +150,7 @@ Checked<Route> route_below(std::string_view root, std::string_view method, std::
   std::optional<std::uint64_t> index = 0;
   if (constexpr std::string_view jobs = "/{id}/jobs/"; path.starts_with(jobs)) {
     const std::size_t digits = std::min(path.find('/', jobs.size()), path.size()) - jobs.size();
-    index = parse_count(std::string_view{path}.substr(jobs.size(), digits));
+    index = base::parse_number<std::uint64_t>(std::string_view{path}.substr(jobs.size(), digits));
     path.replace(jobs.size(), digits, "{index}");
   }
   if (!index) {
@@ -301,12 +300,6 @@ Checked<void> check_batch_id(std::string_view id) {
     return bad_request("no URL can name a batch with the id . or ..");
   }
   return {};
-}
-
-std::optional<std::uint64_t> parse_count(std::string_view text) {
-  std::uint64_t count = 0;
-  const auto [stop, failure] = std::from_chars(text.begin(), text.end(), count);
-  return failure == std::errc{} && stop == text.end() ? std::optional{count} : std::nullopt;
 }
 
 }  // namespace troupe::node::gateway

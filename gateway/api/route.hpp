@@ -91,9 +91,6 @@ struct Route {
 [[nodiscard]] Checked<void> check_batch_id(std::string_view id);
 [[nodiscard]] Checked<void> check_schedule_name(std::string_view name);
 
-/// Empty unless the text has only digits, and fits.
-[[nodiscard]] std::optional<std::uint64_t> parse_count(std::string_view text);
-
 /// What a route does with the header Idempotency-Key. None may act twice for one key in silence.
 enum class KeyUse : std::uint8_t {
   applies,   ///< the receiver recognises a repeat by it

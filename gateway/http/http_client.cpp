@@ -1,7 +1,6 @@
 #include "gateway/http/http_client.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <ctime>
 #include <iomanip>
@@ -16,6 +15,7 @@
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
 
+#include "base/text/classic_locale.hpp"
 #include "gateway/http/http_socket.hpp"
 
 namespace troupe::node {
@@ -27,10 +27,8 @@ using namespace http_socket;
 
 std::optional<base::Duration> parse_retry_after(const std::string& text) {
   constexpr std::int64_t seconds_max = 86'400;
-  std::int64_t seconds = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, failure] = std::from_chars(text.data(), end, seconds);
-  if (failure != std::errc{} || stop != end) {
+  auto seconds = base::parse_number<std::int64_t>(text);
+  if (!seconds) {
     std::tm date{};
     std::istringstream in{text};
     in.imbue(std::locale::classic());
@@ -39,7 +37,7 @@ std::optional<base::Duration> parse_retry_after(const std::string& text) {
     }
     seconds = ::timegm(&date) - static_cast<std::int64_t>(base::wall_clock_ms() / 1000);
   }
-  return std::chrono::seconds{std::clamp<std::int64_t>(seconds, 0, seconds_max)};
+  return std::chrono::seconds{std::clamp<std::int64_t>(*seconds, 0, seconds_max)};
 }
 
 }  // namespace
