@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <charconv>
 #include <cmath>
 #include <ranges>
 #include <utility>
 
+#include "base/text/classic_locale.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/work_advice.hpp"
@@ -39,11 +39,8 @@ bool read_pool_limit(const std::string& text, std::optional<Number>& limit) {
   if (text.empty()) {
     return true;
   }
-  Number number{};
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, number);
-  limit = number;
-  return error == std::errc{} && end == last && !text.starts_with('-') && std::isfinite(number);
+  limit = base::parse_number<Number>(text);
+  return limit && !text.starts_with('-') && std::isfinite(*limit);
 }
 
 Checked<control::SteerPool> pool_request_of(const PoolCommand& command) {

@@ -1,6 +1,6 @@
 #include <algorithm>
-#include <charconv>
 
+#include "base/text/classic_locale.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/payload/duration.hpp"
 
@@ -28,9 +28,8 @@ Checked<Condition> parse_condition(std::string_view text) {
   if (key == "name" && !value.empty()) {
     return Condition{.name = std::string{value}};
   }
-  std::size_t nodes = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), nodes);
-  if (key == "nodes" && error == std::errc{} && end == value.data() + value.size() && nodes > 0) {
+  const std::size_t nodes = base::parse_number<std::size_t>(value).value_or(0);
+  if (key == "nodes" && nodes > 0) {
     return Condition{.nodes = nodes};
   }
   return Problem{ExitCode::usage,

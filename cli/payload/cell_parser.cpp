@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <ctime>
 #include <initializer_list>
 #include <utility>
 
 #include "base/text/characters.hpp"
+#include "base/text/classic_locale.hpp"
 #include "cli/payload/row_splitter.hpp"
 
 namespace troupe::cli {
@@ -125,16 +125,14 @@ Checked<Value> CellParser::parse(const std::string& cell, const TypeText& type) 
 Checked<Value> CellParser::parse_float(std::string_view text) {
   std::string digits{text};
   std::replace(digits.begin(), digits.end(), ',', '.');
-  double number = 0;
-  const char* end = digits.data() + digits.size();
-  if (const auto read = std::from_chars(digits.data(), end, number);
-      read.ec != std::errc{} || read.ptr != end) {
+  const auto number = base::parse_number<double>(digits);
+  if (!number) {
     return misfit_cell("float", text, {},
                        "write it like 1234.5, without a unit or a mark for thousands");
   }
   const std::size_t at = text.find_first_of(".,");
   if (at == std::string_view::npos) {
-    return Value{number};
+    return Value{*number};
   }
   const bool is_usual = text[at] == usual_mark_ || !may_mean_thousands(text);
   if (decimal_mark_ != 0 ? decimal_mark_ != text[at] : !is_usual) {
@@ -145,7 +143,7 @@ Checked<Value> CellParser::parse_float(std::string_view text) {
                        fmt::format("write all numbers like 1234{}5", usual_mark_));
   }
   decimal_mark_ = text[at];
-  return Value{number};
+  return Value{*number};
 }
 
 Checked<Value> CellParser::parse_date(std::string text) {
