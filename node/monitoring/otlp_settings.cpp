@@ -1,7 +1,6 @@
 #include "node/monitoring/otlp_settings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <ranges>
@@ -43,10 +42,7 @@ class OtelVariables {
   template <class Number>
   [[nodiscard]] std::optional<Number> number(const std::string& name, Number min, Number max) {
     const std::string value = text(name);
-    const char* const end = value.data() + value.size();
-    Number read{};
-    const auto [stop, failure] = std::from_chars(value.data(), end, read);
-    if (failure == std::errc{} && stop == end && read >= min && read <= max) {
+    if (const auto read = base::parse_number<Number>(value); read && *read >= min && *read <= max) {
       return read;
     }
     if (!value.empty()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/characters.hpp"
 #include "base/wire/message.hpp"
 #include "base/wire/record.hpp"
 #include "node/routing/envelope_codec.hpp"
@@ -16,11 +17,8 @@ namespace {
 
 /// Shortens a UTF-8 text. Never cuts inside a character.
 std::string cut_text(const std::string& text, std::size_t bytes_max) {
-  std::size_t end = std::min(text.size(), bytes_max);
-  while (end < text.size() && end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) {
-    --end;
-  }
-  return text.substr(0, end);
+  return text.size() <= bytes_max ? text
+                                  : text.substr(0, base::start_of_character(text, bytes_max));
 }
 
 }  // namespace
