@@ -91,9 +91,10 @@ std::string read_typed(std::string_view text) {
   static_assert(std::is_empty_v<actors::Protocol<Carried<T>>>);
   json::Structs structs;
   const std::string name = schema_of<Carried<T>>(structs);
-  const auto body = json::encode_payload(
-      structs, name, json::Value::Object{{"value", json::parse_json(text).value()}});
-  return body.ok() ? printed<T>(from_wire<Carried<T>>(*body).value().value) : body.error().context;
+  auto body = json::encode_compact(structs, name,
+                                   json::Value::Object{{"value", json::parse_json(text).value()}});
+  return body.ok() ? printed<T>(from_wire<Carried<T>>(std::move(*body).full()).value().value)
+                   : body.error().context;
 }
 
 using Counted = std::pair<int, std::string>;

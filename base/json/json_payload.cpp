@@ -484,13 +484,6 @@ std::string described(const Structs& structs, std::string_view name, int depth) 
 
 }  // namespace
 
-base::Result<base::Bytes> encode_payload(const Structs& structs, std::string_view name,
-                                         const Value& payload) {
-  auto encoded = encode_compact(structs, name, payload);
-  TROUPE_RETURN_IF_ERROR(encoded);
-  return std::move(*encoded).full();
-}
-
 base::Result<base::CompactValue> encode_compact(const Structs& structs, std::string_view name,
                                                 const Value& payload) {
   Encoder encoder{structs};

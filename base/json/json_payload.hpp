@@ -15,16 +15,12 @@ namespace troupe::base::json {
 
 using Structs = std::vector<base::StructSchema>;
 
-/// Encodes a payload as the body of a message, a MessagePack map by field name. Fields may be
+/// Encodes a payload as a MessagePack map by field name; full() is a message's body. Fields may be
 /// missing. Bytes are base64 text, and floats may be "NaN", "Infinity" and "-Infinity". Integers
 /// of 64 bits may be texts, and an enumerator its name.
 ///
 /// Fails with invalid_argument if the payload does not fit, such as "/qty: expected int, got
 /// \"two\"", and with internal if the schema is wrong.
-[[nodiscard]] base::Result<base::Bytes> encode_payload(const Structs& structs,
-                                                       std::string_view name, const Value& payload);
-
-/// The same in the form for a batch.
 [[nodiscard]] base::Result<base::CompactValue> encode_compact(const Structs& structs,
                                                               std::string_view name,
                                                               const Value& payload);

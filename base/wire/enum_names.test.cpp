@@ -31,7 +31,8 @@ std::string numbered(std::string_view text) {
     return bytes.ok() ? json::to_json(json::decode_value(*bytes).value()) : bytes.error().context;
   };
   std::string result = text_of(with_enum_numbers(structs, type, json::encode_untyped(given)));
-  EXPECT_EQ(text_of(json::encode_payload(structs, type, given)), result);
+  auto encoded = json::encode_compact(structs, type, given);
+  EXPECT_EQ(encoded.ok() ? text_of(std::move(*encoded).full()) : encoded.error().context, result);
   return result;
 }
 

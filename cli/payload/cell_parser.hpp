@@ -19,7 +19,7 @@ class CellParser {
   /// Spreadsheets put ';' between the cells where the comma is their decimal mark.
   explicit CellParser(char separator) : usual_mark_(separator == ';' ? ',' : '.') {}
 
-  /// Checks only the spelling. encode_payload() checks ranges, times and inner fields.
+  /// Checks only the spelling. encode_compact() checks ranges, times and inner fields.
   [[nodiscard]] Checked<Value> parse(const std::string& cell, const TypeText& type);
   /// Whether a cell was refused because it, or one above it, has two readings.
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }

@@ -32,6 +32,13 @@ Structs order_structs() {
   return structs;
 }
 
+base::Result<base::Bytes> encode_payload(const Structs& structs, std::string_view name,
+                                         const Value& payload) {
+  auto encoded = encode_compact(structs, name, payload);
+  TROUPE_RETURN_IF_ERROR(encoded);
+  return std::move(*encoded).full();
+}
+
 base::Result<base::Bytes> encode(std::string_view json) {
   const auto value = parse_json(json);
   if (!value.ok()) {

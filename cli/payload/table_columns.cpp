@@ -139,7 +139,7 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
     auto value = parser.parse(row[at], column.type);
     if (const std::string_view name = without_blanks(row[at]);
         !value.ok() && column.is_enum && name.find_first_of("[{") != 0) {
-      value = Value{std::string{name}};  // encode_payload() knows the names
+      value = Value{std::string{name}};  // encode_compact() knows the names
     }
     if (!value.ok()) {
       return at_place(column.field, value.error());

@@ -40,7 +40,8 @@ M from_json(const std::string& text) {
   base::json::Structs structs;
   const std::string name = base::schema_of<M>(structs);
   const Value fields = checked(base::json::parse_json(text));
-  return checked(base::from_wire<M>(checked(base::json::encode_payload(structs, name, fields))));
+  return checked(
+      base::from_wire<M>(checked(base::json::encode_compact(structs, name, fields)).full()));
 }
 
 template <class T>

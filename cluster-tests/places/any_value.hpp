@@ -57,13 +57,14 @@ class AnyValue {
     }
     base::json::Structs structs;
     const std::string name = operations_->describe(structs);
-    const auto body = base::json::encode_payload(
+    auto body = base::json::encode_compact(
         structs, name, base::json::parse_json(base::json::to_json(*shown)).value());
     if (!body.ok()) {
       return body.error();
     }
     AnyValue read{operations_, {}};
-    if (base::WireReader in{*body}; !operations_->decode(in, read.value_)) {
+    const base::Bytes bytes = std::move(*body).full();
+    if (base::WireReader in{bytes}; !operations_->decode(in, read.value_)) {
       return in.error();
     }
     return read;
