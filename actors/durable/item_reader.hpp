@@ -39,8 +39,6 @@ class ItemReader {
   ~ItemReader();
   ItemReader(const ItemReader&) = delete;
   ItemReader& operator=(const ItemReader&) = delete;
-  ItemReader(ItemReader&&) = delete;
-  ItemReader& operator=(ItemReader&&) = delete;
 
   void begin(State&& opened);
 

@@ -10,7 +10,7 @@ namespace troupe::testing {
 
 /// Keeps the states of a TestSystem. Not thread-safe. It calls back at once, and ignores epochs,
 /// because a TestSystem is the only holder of its names.
-class MemoryStore final : public base::StateStore {
+class MemoryStore : public base::StateStore {
  public:
   void open(std::string name, std::uint64_t epoch, Callback<State> done) override;
   void save(std::string name, std::uint64_t epoch, State state, Callback<void> done) override;

@@ -15,6 +15,7 @@
 #include "actors/observe/work_counters.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/state/attempt_log.hpp"
+#include "actors/testing/memory_store.hpp"
 #include "base/transit_budget.hpp"
 
 namespace troupe::actors::testing {
@@ -45,7 +46,7 @@ class FakeSink final : public MessageSink {
 };
 
 /// The entries of one state. It answers reads at once.
-class FakeStore final : public base::StateStore {
+class FakeStore final : public troupe::testing::MemoryStore {
  public:
   void read_entries(EntryQuery query, Callback<EntryPage> done) override {
     ++reads;
@@ -61,15 +62,7 @@ class FakeStore final : public base::StateStore {
     }
     done(is_away ? base::Result<EntryPage>{base::Error{base::Errc::unavailable, "away"}} : page);
   }
-  void read(std::string /*name*/, Callback<State> done) override {
-    done(base::Error{base::Errc::not_found, "no state"});
-  }
   [[nodiscard]] bool defers_entries() const override { return defers; }
-  void open(std::string, std::uint64_t, Callback<State>) override {}
-  void save(std::string, std::uint64_t, State, Callback<void>) override {}
-  void erase(std::string, Callback<void>) override {}
-  void list(std::string, Callback<std::vector<Row>>) override {}
-  [[nodiscard]] Health health() const override { return {}; }
 
   State state;
   Entries others;  ///< those of any other name
