@@ -9,6 +9,7 @@
 #include <stdexcept>
 
 #include "actors/durable/outbox.hpp"
+#include "base/random.hpp"
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
@@ -88,10 +89,7 @@ void check_message(base::ByteView body, std::uint64_t index) {
 
 /// The finalizer of SplitMix64, so that sums of hashes do not cancel out.
 std::uint64_t hash_of_pair(std::uint64_t first, std::uint64_t second) {
-  std::uint64_t hash = (first + 1) * 0x9E3779B97F4A7C15U + second;
-  hash = (hash ^ (hash >> 30U)) * 0xBF58476D1CE4E5B9U;
-  hash = (hash ^ (hash >> 27U)) * 0x94D049BB133111EBU;
-  return hash ^ (hash >> 31U);
+  return base::spread_bits((first + 1) * 0x9E3779B97F4A7C15U + second);
 }
 
 /// Reads the next value of a checked `body`. The order within a map does not count. The reader
