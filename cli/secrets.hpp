@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 // A password in the wrong place of a command line would come back in the error, and so reach a log.

@@ -4,7 +4,6 @@
 #include <initializer_list>
 #include <map>
 #include <set>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>

@@ -5,13 +5,9 @@
 #include <cstdint>
 #include <limits>
 #include <map>
-#include <span>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <type_traits>
-#include <utility>
-#include <variant>
 #include <vector>
 
 #include "actors/actor_ref.hpp"

@@ -3,9 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
-#include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "base/bytes.hpp"

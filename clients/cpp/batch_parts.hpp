@@ -5,7 +5,6 @@
 #include <deque>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "base/bytes.hpp"
 #include "protocol/batch_messages.hpp"

@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include "gateway/api/batch_reads.hpp"
 #include "gateway/api/calls.hpp"

@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 // Boost 1.74 needs <utility> first.
 #include <boost/asio/io_context.hpp>

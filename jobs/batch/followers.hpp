@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "jobs/batch/batch_standing.hpp"
 #include "jobs/batch/paged_log.hpp"

@@ -12,7 +12,6 @@
 
 #include <array>
 #include <csignal>
-#include <cstdint>
 #include <cstdlib>
 #include <new>
 #include <span>

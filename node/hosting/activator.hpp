@@ -2,7 +2,6 @@
 
 #include <functional>
 #include <string>
-#include <utility>
 
 #include "actors/rules/exit_report.hpp"
 #include "node/hosting/hosting_parts.hpp"

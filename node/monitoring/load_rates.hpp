@@ -1,8 +1,6 @@
 #pragma once
 
 #include <deque>
-#include <map>
-#include <vector>
 
 #include "actors/observe/kind_figures.hpp"
 #include "protocol/watch_protocol.hpp"

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "actors/activation.hpp"
 #include "actors/system/handler_scope.hpp"

@@ -4,7 +4,6 @@
 
 #include <list>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 
