@@ -19,9 +19,7 @@ base::Result<std::vector<base::Result<DueLookups::Value>>> DueLookups::ask(
   std::ranges::sort(all);
   all.erase(std::unique(all.begin(), all.end()), all.end());
   auto due = table.keep_due_at_once(std::move(all));
-  if (!due) {
-    return due.error();
-  }
+  TROUPE_RETURN_IF_ERROR(due);
   std::ranges::sort(*due);
   std::vector<base::Result<Value>> results;
   for (Query& names : queries) {

@@ -39,9 +39,7 @@ Result<StateStore*> store_of(NodeCore& core) {
 }
 
 Result<control::StatesReply> reply_of_page(Result<StateStore::Page> page) {
-  if (!page) {
-    return page.error();
-  }
+  TROUPE_RETURN_IF_ERROR(page);
   control::StatesReply reply{{}, std::move(page->next)};
   for (StateStore::Row& row : page->rows) {
     if (row.bytes > 0 || !row.damage.empty()) {
@@ -151,14 +149,10 @@ void list_stored_states(NodeCore& core, const control::States& request,
 
 Task<Result<control::StateReply>> read_stored_state(NodeCore& core, std::string name) {
   auto store = store_of(core);
-  if (!store) {
-    co_return store.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(store);
   const auto pending = co_await core.tasks().ask<control::PendingWork>(read_pending, *store, name,
                                                                        core.clock().wall_now());
-  if (!pending) {
-    co_return pending.error();
-  }
+  TROUPE_CO_RETURN_IF_ERROR(pending);
   std::map<std::string, MapStart> maps;
   std::size_t bytes = 0;
   std::string next;

@@ -70,9 +70,7 @@ std::string how_to_change_store(const std::string& data) {
 
 base::Result<std::optional<StoreId>> read_store_id(const std::string& folder) {
   const auto text = folder.empty() ? std::string{} : read_identity_file(folder + "/id");
-  if (!text) {
-    return text.error();
-  }
+  TROUPE_RETURN_IF_ERROR(text);
   StoreId id{.folder = folder};
   if (base::classic_stream<std::istringstream>(*text) >> id.founded >> id.number >> id.machine) {
     return std::optional{id};
@@ -96,9 +94,7 @@ base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed)
                        "the folder " + folder + " cannot be written: " + written.error().context};
   }
   const auto read = read_store_id(folder);
-  if (!read) {
-    return read.error();
-  }
+  TROUPE_RETURN_IF_ERROR(read);
   if (const std::optional<StoreId>& id = *read) {
     return *id;
   }
@@ -112,9 +108,7 @@ base::Result<StoreId> found_store(const std::string& folder, std::uint64_t seed)
 base::Result<void> check_cluster_of(const StoreId& store, const std::string& cluster) {
   const std::string path = store.folder + "/format";
   const auto text = read_identity_file(path);
-  if (!text) {
-    return text.error();
-  }
+  TROUPE_RETURN_IF_ERROR(text);
   auto file = base::classic_stream<std::istringstream>(*text);
   for (std::string key, value; file >> key >> value;) {
     if (key == "cluster" && value != cluster) {
@@ -134,9 +128,7 @@ base::Result<std::optional<LastStore>> read_last_store(const std::string& data) 
   }
   const fs::path root = fs::canonical(data, ignored);
   const auto text = read_identity_file(path);
-  if (!text) {
-    return text.error();
-  }
+  TROUPE_RETURN_IF_ERROR(text);
   auto file = base::classic_stream<std::istringstream>(*text);
   LastStore last;
   std::getline(file, last.folder);

@@ -126,9 +126,7 @@ Result<void> FolderExport::open_names() {
     options.skips_damage = true;
     log = SharedLog::open(options, names_, base::Random{0});
   }
-  if (!log) {
-    return log.error();
-  }
+  TROUPE_RETURN_IF_ERROR(log);
   log_ = std::move(log).value();
   return {};
 }

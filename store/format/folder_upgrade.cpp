@@ -14,9 +14,7 @@ base::Result<void> upgrade_once(const FolderUpgrade& upgrade) {
     return {};
   }
   const auto lock = ProcessLock::take(upgrade.folder + "/upgrade.owner", ProcessLock::IfHeld::wait);
-  if (!lock) {
-    return lock.error();
-  }
+  TROUPE_RETURN_IF_ERROR(lock);
   if (std::filesystem::exists(marker, ignored)) {
     return {};
   }

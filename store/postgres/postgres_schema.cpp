@@ -130,9 +130,7 @@ base::Result<bool> make_append_only(PostgresConnection& connection, const Column
   const auto publication = connection.try_script(
       "SELECT pubname FROM pg_publication_tables WHERE schemaname=current_schema()"
       " AND tablename ~ '^troupe_(log|writer)(_head)?$' LIMIT 1");
-  if (!publication) {
-    return publication.error();
-  }
+  TROUPE_RETURN_IF_ERROR(publication);
   if (publication->size() != 0) {
     return base::Error{base::Errc::refused,
                        "the publication '" + publication->text(0, 0) + "' has them"};

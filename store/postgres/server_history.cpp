@@ -130,9 +130,7 @@ base::Result<std::size_t> choose_server(const std::vector<ServerHistory>& server
     return no_server(why);
   }
   const auto best = newest_of(holders, wish.only_reads);
-  if (!best) {
-    return best.error();
-  }
+  TROUPE_RETURN_IF_ERROR(best);
   if (!wish.only_reads) {
     const base::Result<void> checked = check_loss(**best, holders, wish);
     return checked ? base::Result<std::size_t>{position(*best)} : checked.error();
