@@ -5,7 +5,7 @@
 
 #include "actors/message/repeatable.hpp"
 #include "base/wire/record.hpp"
-#include "protocol/lost_ask.hpp"
+#include "protocol/repetition.hpp"
 
 namespace troupe::cli {
 

@@ -7,8 +7,7 @@
 #include "clients/cpp/node_check.hpp"
 #include "clients/cpp/node_link.hpp"
 #include "protocol/control_protocol.hpp"
-#include "protocol/lost_ask.hpp"
-#include "protocol/turned_away.hpp"
+#include "protocol/repetition.hpp"
 #include "transport/client.hpp"
 #include "transport/frame.hpp"
 

@@ -7,7 +7,7 @@
 #include <deque>
 
 #include "clients/cpp/exchange.hpp"
-#include "protocol/turned_away.hpp"
+#include "protocol/repetition.hpp"
 #include "transport/client.hpp"
 
 namespace troupe::clients {

@@ -6,7 +6,7 @@
 #include "base/log.hpp"
 #include "clients/cpp/connection.hpp"
 #include "protocol/batch_protocol.hpp"
-#include "protocol/failed_request.hpp"
+#include "protocol/repetition.hpp"
 
 namespace troupe::clients {
 

@@ -7,7 +7,7 @@
 #include "base/mutex.hpp"
 #include "base/trace_context.hpp"
 #include "protocol/batch_protocol.hpp"
-#include "protocol/lost_ask.hpp"
+#include "protocol/repetition.hpp"
 
 namespace troupe::node::gateway {
 

@@ -4,7 +4,7 @@
 
 #include "actors/testing/stepped_test.hpp"
 #include "base/wire/record.hpp"
-#include "protocol/turned_away.hpp"
+#include "protocol/repetition.hpp"
 #include "transport/testing/fake_link.hpp"
 
 namespace troupe::node {

@@ -18,7 +18,7 @@
 #include "base/wire/record.hpp"
 #include "protocol/control_protocol.hpp"
 #include "node/routing/envelope_codec.hpp"
-#include "protocol/lost_ask.hpp"
+#include "protocol/repetition.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/peer/inflow.hpp"
 #include "transport/frame.hpp"

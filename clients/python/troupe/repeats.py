@@ -1,4 +1,4 @@
-"""When an ask is sent again (G7). The rule is that of protocol/lost_ask.hpp."""
+"""When an ask is sent again (G7). The rule is that of protocol/repetition.hpp."""
 
 import time
 from collections.abc import Callable, Sequence

@@ -83,7 +83,7 @@ class Repetition(Enum):
 
 
 def repetition_after(error: TroupeError, *, may_run_twice: bool, is_served: bool) -> Repetition:
-    """The rule of protocol/failed_request.hpp. docs/repeat-vectors.txt checks both.
+    """The rule of protocol/repetition.hpp. docs/repeat-vectors.txt checks both.
 
     `is_served`: the receiver has answered before, so the cluster has it.
     """

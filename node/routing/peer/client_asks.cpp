@@ -12,8 +12,8 @@
 #include "protocol/batch_protocol.hpp"
 #include "protocol/control_protocol.hpp"
 #include "protocol/permissions.hpp"
+#include "protocol/repetition.hpp"
 #include "protocol/stream_protocol.hpp"
-#include "protocol/turned_away.hpp"
 #include "protocol/watch_protocol.hpp"
 
 namespace troupe::node {
