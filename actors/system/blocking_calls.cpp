@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <stdexcept>
 #include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "actors/actor_ref.hpp"
-#include "actors/actor_system.hpp"
 #include "actors/cell/dispatch.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/request/ask_error.hpp"
@@ -63,18 +61,6 @@ BlockingCalls::BlockingCalls(SystemCore& system, std::unique_ptr<BlockingRunner>
     : MessageSink(system), runner_(std::move(runner)) {}
 
 BlockingCalls::~BlockingCalls() = default;
-
-detail::StartedCall detail::start_blocking(std::unique_ptr<BlockingFunction> function,
-                                           base::Duration timeout) {
-  const ActorCell* const cell = ActorCell::current();
-  if (cell == nullptr) {
-    throw std::logic_error{
-        "blocking() outside of an actor: this thread can call the function itself"};
-  }
-  ActorSystem& system = cell->system().handle();
-  BlockingCalls& calls = system.blocking_calls();
-  return {&calls, &system.requests(), calls.start(std::move(function), timeout)};
-}
 
 base::ActorId BlockingCalls::start(std::unique_ptr<detail::BlockingFunction> function,
                                    base::Duration timeout) {
