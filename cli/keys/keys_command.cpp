@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -33,9 +32,7 @@ base::Result<void> prepare_rotation(const KeyFolder& folder, const AllowList& al
                                     const std::string& present, std::optional<Rotation> rotation) {
   if (!rotation) {
     const transport::KeyPair next = transport::make_key_pair();
-    if (auto begun = folder.begin_rotation(present, next); !begun.ok()) {
-      return begun;
-    }
+    TROUPE_RETURN_IF_ERROR(folder.begin_rotation(present, next));
     rotation = Rotation{present, next.public_key};
   }
   std::vector<AllowedKey> keys = allowed.keys();
@@ -77,14 +74,19 @@ std::string what_follows(const std::string& step) {
   return "give allow to all nodes and cluster.pub to all clients, and remove their rotation.pub";
 }
 
-/// For an error of a KeyFolder.
-Problem problem_of_keys(const base::Error& error) {
+/// Turns the error of a KeyFolder into a problem.
+template <class T>
+Checked<void> check_keys(const base::Result<T>& result) {
+  if (result.ok()) {
+    return {};
+  }
+  const base::Error& error = result.error();
   const bool is_missing = error.code == base::Errc::not_found;
-  return {is_missing ? ExitCode::input_file : ExitCode::configuration,
-          error.context,
-          {},
-          is_missing ? "'troupe keys init' makes the keys of a new cluster"
-                     : transport::advice_for_keys(error, "")};
+  return Problem{is_missing ? ExitCode::input_file : ExitCode::configuration,
+                 error.context,
+                 {},
+                 is_missing ? "'troupe keys init' makes the keys of a new cluster"
+                            : transport::advice_for_keys(error, "")};
 }
 
 /// Whether `troupe keys rotate` names a step, or would disturb a rotation that has begun.
@@ -111,9 +113,8 @@ Done rotate_cluster_key(const KeysCommand& command, const KeyFolder& folder,
   }
   const auto read = folder.read_rotation();
   const auto present = folder.read_key(KeyFolder::cluster);
-  if (!read.ok() || !present.ok()) {
-    return problem_of_keys(read.ok() ? present.error() : read.error());
-  }
+  TROUPE_RETURN_IF_ERROR(check_keys(read));
+  TROUPE_RETURN_IF_ERROR(check_keys(present));
   const std::optional<Rotation>& rotation = *read;
   const std::string due = step_due(rotation, allowed, present->public_key);
   const bool is_repeated =
@@ -131,9 +132,7 @@ Done rotate_cluster_key(const KeysCommand& command, const KeyFolder& folder,
           ? prepare_rotation(folder, allowed, present->public_key, rotation)
       : step == "switch" ? folder.switch_rotation(*rotation)
                          : finish_rotation(folder, allowed, *rotation);
-  if (!taken.ok()) {
-    return problem_of_keys(taken.error());
-  }
+  TROUPE_RETURN_IF_ERROR(check_keys(taken));
   output.done("took the step '" + step + "' in " + folder.path(), command.name,
               Value::Object{{"name", command.name}, {"step", step}});
   output.note(what_follows(step));
@@ -147,18 +146,6 @@ std::string listed_name(const std::string& name) {
 
 std::string shown_name(const AllowedKey& key) {
   return key.name == transport::any_name ? std::string{KeyFolder::cluster} : key.name;
-}
-
-using Write = std::function<base::Result<void>()>;
-
-/// In order, up to the first failure.
-base::Result<void> write_all(const std::vector<Write>& writes) {
-  for (const Write& write : writes) {
-    if (auto written = write(); !written.ok()) {
-      return written;
-    }
-  }
-  return {};
 }
 
 std::optional<Problem> problem_of_patterns(Role role, const std::vector<std::string>& patterns) {
@@ -225,9 +212,7 @@ class KeyEditor {
                      "make one for a client: troupe keys add shop operate"};
     }
     const auto key = folder_.read_key(name);
-    if (!key.ok()) {
-      return problem_of_keys(key.error());
-    }
+    TROUPE_RETURN_IF_ERROR(check_keys(key));
     output_.reply(transport::token_of(*key));
     return ExitCode::done;
   }
@@ -266,9 +251,7 @@ class KeyEditor {
       }
       warn_of_cut(key);
     }
-    if (const auto written = folder_.write_allowed(AllowList{keys_}); !written.ok()) {
-      return problem_of_keys(written.error());
-    }
+    TROUPE_RETURN_IF_ERROR(write_list());
     if (name != KeyFolder::cluster) {  // nodes listen with that one
       folder_.remove_key(name);
     }
@@ -306,6 +289,8 @@ class KeyEditor {
     }
     return removed;
   }
+
+  Checked<void> write_list() const { return check_keys(folder_.write_allowed(AllowList{keys_})); }
 
   /// Also with -q, and before the change.
   void warn(const std::string& text) { output_.warn_once(text); }
@@ -346,15 +331,11 @@ class KeyEditor {
                      "a node that cannot read its new key would be cut off",
                      "run this as that user, or as root"};
     }
-    const Write write_key = [&] { return folder_.write_key(name, key); };
-    const Write write_list = [&] { return folder_.write_allowed(AllowList{keys_}); };
+    const auto write_key = [&] { return check_keys(folder_.write_key(name, key)); };
     // A node must not miss its key when it reads the list. But only the list tells it that a file
     // with its name is a client's.
-    const auto written = role == Role::member ? write_all({write_key, write_list})
-                                              : write_all({write_list, write_key});
-    if (!written.ok()) {
-      return problem_of_keys(written.error());
-    }
+    TROUPE_RETURN_IF_ERROR(role == Role::member ? write_key() : write_list());
+    TROUPE_RETURN_IF_ERROR(role == Role::member ? write_list() : write_key());
     const std::string path = folder_.path() + "/" + name + ".key";
     output_.done(
         how + " " + path + " with the role " + std::string{to_string(role)}, name,
@@ -392,14 +373,11 @@ Done init(const KeyFolder& folder, Output& output) {
     const KeyPair admin = transport::make_key_pair();
     const AllowList allowed{{{cluster.public_key, Role::member, std::string{transport::any_name}},
                              {admin.public_key, Role::admin, std::string{KeyFolder::admin}}}};
+    TROUPE_RETURN_IF_ERROR(check_keys(folder.write_key(KeyFolder::admin, admin)));
+    TROUPE_RETURN_IF_ERROR(check_keys(folder.hide_secrets_from_git()));
+    TROUPE_RETURN_IF_ERROR(check_keys(folder.write_allowed(allowed)));
     // The key of the cluster last: it says that the others are there.
-    const auto written = write_all({[&] { return folder.write_key(KeyFolder::admin, admin); },
-                                    [&] { return folder.hide_secrets_from_git(); },
-                                    [&] { return folder.write_allowed(allowed); },
-                                    [&] { return folder.write_key(KeyFolder::cluster, cluster); }});
-    if (!written.ok()) {
-      return problem_of_keys(written.error());
-    }
+    TROUPE_RETURN_IF_ERROR(check_keys(folder.write_key(KeyFolder::cluster, cluster)));
   } else {
     (void)folder.hide_secrets_from_git();  // an older folder, which may be mounted read-only
   }
@@ -447,23 +425,18 @@ Done run_keys(const KeysCommand& command, const Settings& settings, Output& outp
                    "name it with --keys DIR or TROUPE_KEYS"};
   }
   const KeyFolder folder{settings.keys};
-  if (const auto made = command.what == What::init ? folder.create() : base::Result<void>{};
-      !made.ok()) {
-    return problem_of_keys(made.error());
+  if (command.what == What::init) {
+    TROUPE_RETURN_IF_ERROR(check_keys(folder.create()));
   }
   // Without it, one of two commands would write back a key that the other has revoked.
   const bool edits = command.what != What::list && command.what != What::token;
   const auto lock = edits ? folder.lock() : KeyFolder::Lock{};
-  if (!lock.ok()) {
-    return problem_of_keys(lock.error());
-  }
+  TROUPE_RETURN_IF_ERROR(check_keys(lock));
   if (command.what == What::init) {
     return init(folder, output);
   }
   const auto allowed = folder.read_allowed();
-  if (!allowed.ok()) {
-    return problem_of_keys(allowed.error());
-  }
+  TROUPE_RETURN_IF_ERROR(check_keys(allowed));
   if (const auto problem = edits ? problem_of_linked_list(folder) : std::nullopt) {
     return *problem;
   }
