@@ -82,12 +82,6 @@ std::vector<std::string> arguments_of_nodes(const DevCommand& command) {
   return words;
 }
 
-void tell_ended(Children& children, Output& output) {
-  for (const auto& end : children.take_ended()) {
-    output.note(end.name + " ended: " + end.how);
-  }
-}
-
 /// Waits until all nodes are up. Returns false if a signal came or the nodes ended.
 Checked<bool> wait_until_up(std::size_t nodes, Children& children, Context& context) {
   const base::TimePoint deadline = context.clock.now() + start_max;
@@ -113,12 +107,14 @@ Checked<bool> wait_until_up(std::size_t nodes, Children& children, Context& cont
 
 /// Waits until no node runs. Returns true if no signal had asked for that.
 bool stay(Children& children, Output& output) {
-  tell_ended(children, output);
-  while (children.running() > 0) {
-    children.wait();
-    tell_ended(children, output);
+  for (;; children.wait()) {
+    for (const auto& end : children.take_ended()) {
+      output.note(end.name + " ended: " + end.how);
+    }
+    if (children.running() == 0) {
+      return !children.stop_requested();
+    }
   }
-  return !children.stop_requested();
 }
 
 }  // namespace

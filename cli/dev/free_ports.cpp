@@ -1,42 +1,28 @@
 #include "cli/dev/free_ports.hpp"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#include <algorithm>
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
 #include <numeric>
 
 namespace troupe::cli {
 
 namespace {
 
-/// Returns the port that the socket has got, or 0.
-std::uint16_t bind_to_loopback(int socket, std::uint16_t port) {
-  const int yes = 1;
-  setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(port);
-  auto* generic = reinterpret_cast<sockaddr*>(&address);
-  socklen_t size = sizeof address;
-  const bool is_bound =
-      bind(socket, generic, size) == 0 && getsockname(socket, generic, &size) == 0;
-  return is_bound ? ntohs(address.sin_port) : 0;
-}
-
 /// Binds to all at once, so that the system chooses another port for each 0. Empty if one is in
 /// use.
-std::vector<std::uint16_t> try_ports(std::vector<std::uint16_t> ports) {
-  std::vector<int> sockets;
+std::vector<std::uint16_t> try_ports(std::vector<std::uint16_t> ports) try {
+  using asio::ip::tcp;
+  asio::io_context io;
+  std::vector<tcp::socket> sockets;
   for (std::uint16_t& port : ports) {
-    port = bind_to_loopback(sockets.emplace_back(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)),
-                            port);
+    tcp::socket& socket = sockets.emplace_back(io, tcp::v4());
+    socket.set_option(tcp::socket::reuse_address{true});
+    socket.bind({asio::ip::address_v4::loopback(), port});
+    port = socket.local_endpoint().port();
   }
-  std::ranges::for_each(sockets, ::close);
-  return std::ranges::contains(ports, 0) ? std::vector<std::uint16_t>{} : ports;
+  return ports;
+} catch (const asio::system_error&) {
+  return {};
 }
 
 }  // namespace
