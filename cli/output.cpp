@@ -91,38 +91,27 @@ void Output::report(const Report& report) {
 }
 
 void Output::table(const Report& report) {
-  std::vector<std::size_t> columns;
-  std::vector<std::size_t> widths;
+  std::vector<std::string> lines;  // the first one has the titles
   for (std::size_t i = 0; i < report.columns.size(); ++i) {
-    if (report.columns[i].is_wide && options_.format != Format::wide) {
+    const Column& column = report.columns[i];
+    if (column.is_wide && options_.format != Format::wide) {
       continue;
     }
-    std::size_t width = width_of(report.columns[i].title);
+    std::vector<std::string> cells{cell_text(column.title, {})};
     for (const auto& row : report.rows) {
-      width = std::max(width, width_of(cell_text(row.at(i), report.columns[i].title)));
+      cells.push_back(cell_text(row.at(i), column.title));
     }
-    columns.push_back(i);
-    widths.push_back(width);
-  }
-  const auto row_text = [&](const auto& cell_of) {
-    std::string text;
-    for (std::size_t at = 0; at < columns.size(); ++at) {
-      const std::string cell = cell_text(cell_of(columns[at]), report.columns[columns[at]].title);
-      const std::string space(widths[at] - width_of(cell), ' ');
-      text += at == 0 ? "" : "  ";
-      text += report.columns[columns[at]].is_right_aligned ? space + cell : cell + space;
+    const std::size_t width = width_of(std::ranges::max(cells, {}, width_of));
+    lines.resize(cells.size());
+    for (std::size_t at = 0; at < cells.size(); ++at) {
+      const std::string space(width - width_of(cells[at]), ' ');
+      lines[at] += (column.is_right_aligned ? space + cells[at] : cells[at] + space) + "  ";
     }
-    text.erase(text.find_last_not_of(' ') + 1);
-    return text;
-  };
-  if (columns.empty()) {
-    return;
   }
-  const std::string titles = row_text([&](std::size_t i) { return report.columns[i].title; });
-  const bool colored = options_.has_colored_data;
-  data_ << (colored ? bold : "") << titles << (colored ? plain : "") << '\n';
-  for (const auto& row : report.rows) {
-    data_ << row_text([&](std::size_t i) { return row.at(i); }) << '\n';
+  for (std::string& line : lines) {
+    line.erase(line.find_last_not_of(' ') + 1);
+    const bool is_bold = options_.has_colored_data && &line == &lines.front();
+    data_ << (is_bold ? bold : "") << line << (is_bold ? plain : "") << '\n';
   }
 }
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
+#include "base/text/classic_locale.hpp"
 #include "cli/payload/json.hpp"
 
 namespace troupe::cli {
@@ -14,18 +14,11 @@ namespace {
 bool is_plain(const std::string& text) {
   static constexpr std::array<std::string_view, 9> reserved{"true", "false", "yes", "no", "on",
                                                             "off",  "null",  "y",   "n"};
-  if (text.empty() || std::isalpha(static_cast<unsigned char>(text.front())) == 0) {
-    return false;
-  }
-  std::string lower;
-  for (const char c : text) {
-    const auto letter = static_cast<unsigned char>(c);
-    if (letter > 0x7F || (std::isalnum(letter) == 0 && c != '_' && c != '-' && c != '.')) {
-      return false;
-    }
-    lower += static_cast<char>(std::tolower(letter));
-  }
-  return std::find(reserved.begin(), reserved.end(), lower) == reserved.end();
+  std::string lower = text;
+  std::ranges::transform(lower, lower.begin(), base::ascii_lower);
+  return !text.empty() && base::is_ascii_letter(text.front()) &&
+         lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-.") == std::string::npos &&
+         !std::ranges::contains(reserved, lower);
 }
 
 /// A JSON string, without the characters that YAML forbids or takes for line breaks.
@@ -63,42 +56,30 @@ bool is_block(const Value& value) {
   return (list && !list->empty()) || (object && !object->empty());
 }
 
-void write(const Value& value, const std::string& indent, std::string& out);
-
-/// What follows "name:" or "-".
-void write_after(const Value& value, const std::string& indent, std::string& out) {
-  if (!is_block(value)) {
-    out += " " + scalar(value) + "\n";
-    return;
-  }
-  out += "\n";
-  write(value, indent + "  ", out);
-}
-
-void write(const Value& value, const std::string& indent, std::string& out) {
-  if (!is_block(value)) {
-    out += indent + scalar(value) + "\n";
-  } else if (const auto* list = value.list()) {
+std::string block_text(const Value& block, const std::string& indent) {
+  std::string out;
+  const auto add = [&](const std::string& head, const Value& item) {
+    out += indent + head;
+    out += is_block(item) ? "\n" + block_text(item, indent + "  ") : " " + scalar(item) + "\n";
+  };
+  if (const auto* list = block.list()) {
     for (const auto& element : *list) {
-      out += indent + "-";
-      write_after(element, indent, out);
+      add("-", element);
     }
   } else {
-    for (const auto& field : *value.object()) {
+    for (const auto& field : *block.object()) {
       constexpr std::size_t implicit_key_max = 1000;
       const std::string key = scalar(Value{field.name});
-      out += indent + (key.size() > implicit_key_max ? "? " + key + "\n" + indent : key) + ":";
-      write_after(field.value, indent, out);
+      add((key.size() > implicit_key_max ? "? " + key + "\n" + indent : key) + ":", field.value);
     }
   }
+  return out;
 }
 
 }  // namespace
 
 std::string to_yaml(const Value& value) {
-  std::string out;
-  write(value, "", out);
-  return out;
+  return is_block(value) ? block_text(value, "") : scalar(value) + "\n";
 }
 
 }  // namespace troupe::cli
