@@ -909,13 +909,8 @@ class Parser {
 
   [[nodiscard]] Problem usage_problem(const CLI::ParseError& error,
                                       const std::vector<std::string>& words) const {
-    const auto chosen = app_.get_subcommands();
-    if (!chosen.empty()) {
-      const std::string path = "troupe " + chosen.front()->get_name();
-      std::string inner;  // subcommands, if one of them is missing
-      if (chosen.front()->get_subcommands().empty()) {
-        inner = fmt::to_string(fmt::join(command_names(*chosen.front()), " or "));
-      }
+    if (const std::vector<std::string> chosen = parsed_path(); !chosen.empty()) {
+      const std::string path = "troupe " + chosen.front();
       const std::string& cron = *cron_;
       if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && !cron.empty() &&
           !cron.starts_with('@') && cron.find_first_of(" \t") == std::string::npos) {
@@ -923,24 +918,24 @@ class Parser {
                 "the shell splits a text without quotes, and puts the names of files for each *",
                 "put all five fields in quotes: '0 3 * * *'"};
       }
-      const auto below = chosen.front()->get_subcommands();
-      const std::string command = below.empty() ? path : path + " " + below.front()->get_name();
+      const auto inner = command_names(*app_.get_subcommand(chosen.front()));
       return {ExitCode::usage,
-              path + ": " + (inner.empty() ? error.what() : inner + " must follow"),
+              chosen.size() == 1 && !inner.empty()
+                  ? fmt::format("{}: {} must follow", path, fmt::join(inner, " or "))
+                  : path + ": " + error.what(),
               {},
-              advice_for_format(words) + "'" + command + " --help' shows how to call it"};
+              fmt::format("{}'troupe {} --help' shows how to call it", advice_for_format(words),
+                          fmt::join(chosen, " "))};
     }
     const std::string word = first_word(words);
-    if (word.empty()) {
-      return {ExitCode::usage, error.what(), {}, "'troupe --help' lists all commands"};
-    }
     const std::vector<std::string> names = command_names(app_);
+    const char* const see_help = "'troupe --help' lists all commands";
+    if (word.empty() || std::ranges::contains(names, word)) {
+      return {ExitCode::usage, error.what(), {}, see_help};
+    }
     const std::string hint = base::did_you_mean(word, names);
-    const bool known = std::find(names.begin(), names.end(), word) != names.end();
-    return {ExitCode::usage,
-            known ? std::string{error.what()} : "there is no command '" + word + "'",
-            {},
-            hint.empty() || known ? "'troupe --help' lists all commands" : hint};
+    return {
+        ExitCode::usage, "there is no command '" + word + "'", {}, hint.empty() ? see_help : hint};
   }
 
   CLI::App app_;
