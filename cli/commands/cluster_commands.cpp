@@ -94,6 +94,23 @@ std::string describe(const control::MoveRow& move) {
                                              move.stay == 1 ? "stays" : "stay", move.why);
 }
 
+std::string why_nothing_moves(Context& context) {
+  std::vector<std::string> overloaded;
+  const auto status = ask_control(context.asking(), control::Status{});
+  for (const control::MemberRow& member : status.value_or({}).members) {
+    if (std::ranges::count(member.conditions, "overloaded", &control::Condition::code) > 0) {
+      overloaded.push_back(member.name);
+    }
+  }
+  return overloaded.empty()
+             ? "every actor is where it should be"
+             : fmt::format(
+                   "nothing moves, although there is overload on {}. A move needs a node with at "
+                   "most half the load and room for a busy slot, and `--rebalance load` on both; "
+                   "`troupe status` has the cause",
+                   fmt::join(overloaded, ", "));
+}
+
 }  // namespace
 
 std::size_t count_up(const control::StatusReply& status) {
@@ -232,27 +249,6 @@ Done run_command(const CordonCommand& command, Context& context) {
       done->node, to_value(*done));
   return ExitCode::done;
 }
-
-namespace {
-
-std::string why_nothing_moves(Context& context) {
-  std::vector<std::string> overloaded;
-  const auto status = ask_control(context.asking(), control::Status{});
-  for (const control::MemberRow& member : status.value_or({}).members) {
-    if (std::ranges::count(member.conditions, "overloaded", &control::Condition::code) > 0) {
-      overloaded.push_back(member.name);
-    }
-  }
-  return overloaded.empty()
-             ? "every actor is where it should be"
-             : fmt::format(
-                   "nothing moves, although there is overload on {}. A move needs a node with at "
-                   "most half the load and room for a busy slot, and `--rebalance load` on both; "
-                   "`troupe status` has the cause",
-                   fmt::join(overloaded, ", "));
-}
-
-}  // namespace
 
 Done run_command(const RebalanceCommand& command, Context& context) {
   const auto plan = ask_control(context.asking(), command);
