@@ -297,21 +297,19 @@ class BatchReader:
         self._is_last_page = False  # after a retry, the next loop gets further results
         return None
 
-    def _order(self, message: str, **fields: Any) -> Steps[BatchProgress]:
-        is_retry = message == "RetryBatch"
+    def _change(self, ask: Ask, is_retry: bool) -> Steps[Any]:
         try:
-            status = yield from repeated(
-                self._ask(message, **fields), may_run_twice=not is_retry, is_served=True
-            )
+            # A second retry could give new attempts to a job that has failed again meanwhile.
+            return (yield from repeated(ask, may_run_twice=not is_retry, is_served=True))
         finally:
-            if is_retry:
-                self._drop_page()
+            if is_retry:  # the page may hold failures that no longer count
+                self._next, self._is_last_page, self._rows = self.position, False, deque()
+
+    def _order(self, message: str, **fields: Any) -> Steps[BatchProgress]:
+        ask = self._ask(message, **fields)
+        status = yield from self._change(ask, is_retry=message == "RetryBatch")
         self._check_life(status)
         return progress_of(status)
-
-    def _drop_page(self) -> None:
-        """After a retry, the page may hold failures that no longer count."""
-        self._next, self._is_last_page, self._rows = self.position, False, deque()
 
     def _show_job(self, index: int) -> Steps[JobStatus]:
         row = yield from repeated(self._ask("ShowJob", index=checked_index(index)), is_served=True)
@@ -319,12 +317,7 @@ class BatchReader:
 
     def _steer_job(self, index: int, cancels: bool) -> Steps[bool]:
         ask = self._ask("SteerJob", index=checked_index(index), cancels=cancels)
-        try:
-            # A second retry could give new attempts to a job that has failed again meanwhile.
-            done = yield from repeated(ask, may_run_twice=cancels, is_served=True)
-        finally:
-            if not cancels:
-                self._drop_page()
+        done = yield from self._change(ask, is_retry=not cancels)
         return bool(done["is_changed"])
 
 

@@ -26,12 +26,10 @@ def read_keys(path: str) -> list[bytes]:
         with open(name, "rb") as key:
             keys.append(key.read().strip())
     check_readers(file)
-    try:
-        with open(os.path.join(os.path.dirname(file), "rotation.pub"), "rb") as both:
-            words = both.read().removeprefix(b"\xef\xbb\xbf").split()
-            keys += [key for key in words if key != keys[0]]
-    except FileNotFoundError:
-        pass
+    rotation = os.path.join(os.path.dirname(file), "rotation.pub")
+    with contextlib.suppress(FileNotFoundError), open(rotation, "rb") as both:
+        words = both.read().removeprefix(b"\xef\xbb\xbf").split()
+        keys += [key for key in words if key != keys[0]]
     return keys
 
 
