@@ -63,7 +63,6 @@ class FolderBuilder final : public StoreBuilder {
       return Error{Errc::unavailable, error.what()};
     }
   }
-  Result<void> make_draft(const std::string& cluster);
   void write_last();
 
   const std::string folder_;
@@ -81,7 +80,17 @@ Result<void> FolderBuilder::begin(const std::string& cluster) {
     if (fs::exists(folder_) && !fs::is_empty(folder_)) {
       return not_empty(folder_);
     }
-    TROUPE_RETURN_IF_ERROR(make_draft(cluster));
+    TROUPE_RETURN_IF_ERROR(make_private_folder(work_));
+    auto lock = ProcessLock::take(work_ + "/import.owner");
+    if (!lock) {
+      return lock.error().code == Errc::already_exists
+                 ? Error{Errc::refused, "another import fills " + folder_}
+                 : lock.error();
+    }
+    lock_.emplace(std::move(lock).value());
+    fs::remove_all(draft_);
+    TROUPE_RETURN_IF_ERROR(make_private_folder(draft_));
+    TROUPE_RETURN_IF_ERROR(upgrade_store_folder(draft_, cluster));
     prepare_state_file(draft_ + "/states", 1);
     file_ = std::make_unique<StateFile>(state_file_path(draft_ + "/states", 1));
     file_->connection().run("PRAGMA journal_mode=MEMORY");  // new pages need no journal
@@ -91,20 +100,6 @@ Result<void> FolderBuilder::begin(const std::string& cluster) {
     file_->begin();
     return {};
   });
-}
-
-Result<void> FolderBuilder::make_draft(const std::string& cluster) {
-  TROUPE_RETURN_IF_ERROR(make_private_folder(work_));
-  auto lock = ProcessLock::take(work_ + "/import.owner");
-  if (!lock) {
-    return lock.error().code == Errc::already_exists
-               ? Error{Errc::refused, "another import fills " + folder_}
-               : lock.error();
-  }
-  lock_.emplace(std::move(lock).value());
-  fs::remove_all(draft_);
-  const auto made = make_private_folder(draft_);
-  return made ? upgrade_store_folder(draft_, cluster) : made;
 }
 
 Result<void> FolderBuilder::add_state(CopiedState state, std::uint64_t line) {
