@@ -9,9 +9,7 @@ namespace troupe::node::gateway {
 namespace {
 
 bool is_same_word(std::string_view one, std::string_view other) {
-  return std::ranges::equal(one, other, [](unsigned char a, unsigned char b) {
-    return base::ascii_lower(a) == base::ascii_lower(b);
-  });
+  return std::ranges::equal(one, other, {}, base::ascii_lower, base::ascii_lower);
 }
 
 Problem unauthorized(const std::string& why) {
