@@ -274,16 +274,12 @@ class Branch final : public Actor {
     const auto places = static_cast<std::uint32_t>(world_.places.size());
     for (std::uint32_t child = 2 * branch_ + 1; child <= 2 * branch_ + 2; ++child) {
       if (child * branch_width < places) {
-        add([this, child]() -> AnyRef {
-          return spawn<Branch>({.name = "branch " + std::to_string(child), .restart = unlimited()},
-                               &world_, child)
-              .value();
-        });
+        start(children_.emplace_back([this, child] { return start_branch(child); }));
       }
     }
     const std::uint32_t first = branch_ * branch_width;
     for (std::uint32_t place = first; place < std::min(first + branch_width, places); ++place) {
-      add([this, place] { return start_member(place); });
+      start(children_.emplace_back([this, place] { return start_member(place); }));
     }
   }
   void on(const Terminated& notice) {
@@ -297,12 +293,13 @@ class Branch final : public Actor {
     AnyRef actor{};
   };
 
-  void add(std::function<AnyRef()> start) {
-    this->start(children_.emplace_back(Child{std::move(start)}));
-  }
   void start(Child& child) {
     child.actor = child.start();
     watch(child.actor);
+  }
+  AnyRef start_branch(std::uint32_t branch) {
+    const std::string name = "branch " + std::to_string(branch);
+    return spawn<Branch>({.name = name, .restart = unlimited()}, &world_, branch).value();
   }
   AnyRef start_member(std::uint32_t place) {
     SpawnOptions options = world_.places[place].spawn;
