@@ -69,26 +69,21 @@ std::vector<Secret> secrets_of(std::vector<std::string> words, const Checked<Arg
   return secrets;
 }
 
-OutputOptions output_options(const World& world, const Settings& settings,
-                             std::vector<Secret> secrets) {
-  const bool no_color = !world.environment("NO_COLOR").value_or("").empty();
-  return {settings.format,
-          settings.quiet,
-          world.data_is_terminal && !no_color,
-          world.notes_are_terminal && !no_color,
-          world.data_is_terminal,
-          world.notes_are_terminal,
-          world.error_prefix,
-          std::move(secrets)};
-}
-
 }  // namespace
 
 ExitCode run(const std::vector<std::string>& words, const World& world) {
   const auto arguments = parse_arguments(words, world.environment);
   const Settings settings = arguments.ok() ? arguments->settings : Settings{};
-  Output output{world.data, world.notes,
-                output_options(world, settings, secrets_of(words, arguments, world))};
+  const bool no_color = !world.environment("NO_COLOR").value_or("").empty();
+  const OutputOptions options{.format = settings.format,
+                              .quiet = settings.quiet,
+                              .has_colored_data = world.data_is_terminal && !no_color,
+                              .has_colored_notes = world.notes_are_terminal && !no_color,
+                              .is_terminal = world.data_is_terminal,
+                              .notes_are_terminal = world.notes_are_terminal,
+                              .error_prefix = world.error_prefix,
+                              .secrets = secrets_of(words, arguments, world)};
+  Output output{world.data, world.notes, options};
   const Done done = arguments.ok() ? std::visit(Runner{world, settings, output}, arguments->command)
                                    : Done{arguments.error()};
   if (!done.ok()) {

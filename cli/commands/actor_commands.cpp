@@ -5,6 +5,7 @@
 #include "base/text/suggest.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/receiver.hpp"
 #include "cli/commands/schedule_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_commands.hpp"
@@ -147,14 +148,12 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
     return Problem{ExitCode::payload, "'" + command.kind + "' takes no arguments",
                    "--args was " + to_json(*payload), "leave --args out"};
   }
-  auto bytes = encode_compact(kind->structs, kind->args, *payload);
-  if (!bytes.ok()) {
-    const bool broken = bytes.error().code == base::Errc::internal;
-    return Problem{broken ? ExitCode::internal : ExitCode::payload,
-                   "--args: " + bytes.error().context, fits,
-                   broken ? "report this with the actor's kind" : "nothing was spawned"};
+  const Receiver receiver{true, kind->structs, {.name = kind->args}, false, fits};
+  auto args = encode_for(receiver, *payload, "nothing was spawned");
+  if (!args.ok()) {
+    return at_place("--args", args.error());
   }
-  return std::move(bytes->bytes);
+  return std::move(args->bytes);
 }
 
 /// Whether a state is stored under this name. Also false if the node has no store.

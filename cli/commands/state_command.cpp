@@ -209,7 +209,7 @@ class StateListing {
     control::States request{.prefix = command_.name,
                             .count_max = 1'000,
                             .with_fields = !filters_.empty() || !command_.shown.empty()};
-    for (bool is_last = false; !is_last && !is_cut_;) {
+    do {
       const auto page = ask_control(asking, request);
       if (!page) {
         return page.error();
@@ -218,8 +218,7 @@ class StateListing {
         take(row);
       }
       request.after = page->next;
-      is_last = page->next.empty();
-    }
+    } while (!request.after.empty() && !is_cut_);
     table_.value = std::move(values_);
     output_.report(table_);
     if (!say_what_is_left_out()) {

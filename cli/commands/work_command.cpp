@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "base/text/time_text.hpp"
@@ -133,18 +134,13 @@ Checked<control::WorkFilter> work_filter_of(const WorkCommand& command, base::Wa
   } else {
     filter.batch = command.batch;
   }
-  struct Time {
-    const char* option;
-    const std::string& text;
-    std::int64_t& ms;
-  };
-  for (const Time& time : {Time{"--older-than", command.older_than, filter.older_ms},
-                           Time{"--running-for", command.runs_for, filter.running_ms},
-                           Time{"--quiet-for", command.quiet_for, filter.quiet_ms}}) {
-    time.ms =
-        base::parse_duration(time.text).value_or(base::Duration{}) / std::chrono::milliseconds{1};
-    if (!time.text.empty() && time.ms <= 0) {
-      return wrong_value(time.option, "'" + time.text + "' is not a time of at least 1ms",
+  for (const auto& [option, text, ms] :
+       {std::tuple{"--older-than", command.older_than, &filter.older_ms},
+        {"--running-for", command.runs_for, &filter.running_ms},
+        {"--quiet-for", command.quiet_for, &filter.quiet_ms}}) {
+    *ms = base::parse_duration(text).value_or(base::Duration{}) / std::chrono::milliseconds{1};
+    if (!text.empty() && *ms <= 0) {
+      return wrong_value(option, "'" + text + "' is not a time of at least 1ms",
                          "write it as 30s, 10m, 2h or 1d");
     }
   }

@@ -1,6 +1,7 @@
 #include "cli/payload/table_columns.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
@@ -30,16 +31,12 @@ const base::FieldSchema* field_of_column(const std::string& name,
 }
 
 Problem unknown_column(const std::string& name, const std::vector<base::FieldSchema>& fields) {
-  std::vector<std::string> names;
-  std::string list;
-  for (const base::FieldSchema& field : fields) {
-    names.push_back(field.name);
-    list += (list.empty() ? "" : ", ") + field.name;
-  }
+  std::vector<std::string> names(fields.size());
+  std::ranges::transform(fields, names.begin(), &base::FieldSchema::name);
   const std::string shown = base::abridged(name, 40);
   const std::string hint = base::did_you_mean(folded_name(shown), names);
   return {ExitCode::payload, "the column '" + shown + "' is no field of the message",
-          "its fields are: " + (list.empty() ? "none" : list),
+          "its fields are: " + (names.empty() ? "none" : fmt::to_string(fmt::join(names, ", "))),
           hint + (hint.empty() ? "rename" : " Rename") + " the column, or remove it"};
 }
 
