@@ -21,7 +21,8 @@ TEST_F(DrainerTest, EndsAReentrantActorThatAlwaysHasOpenHandlers) {
   EXPECT_TRUE(may_leave);
   EXPECT_EQ(begun.back().get().value_or(-1), 5);
   EXPECT_EQ(names.parked(), 11U);
-  EXPECT_TRUE(hosting.cut_off().empty());
+  EXPECT_TRUE(hosting.drainer().cut_off().empty());
+  EXPECT_TRUE(hosting.catalog().not_resumed().empty());
 }
 
 TEST_F(DrainerTest, CountsEachHandlerThatItCutsOff) {
@@ -31,7 +32,8 @@ TEST_F(DrainerTest, CountsEachHandlerThatItCutsOff) {
   run_for(100ms);
   drain(1s);
   run_for(2s);
-  EXPECT_EQ(hosting.cut_off()["solo"], 2U);
+  EXPECT_EQ(hosting.drainer().cut_off().at("solo"), 2U);
+  EXPECT_TRUE(hosting.catalog().not_resumed().empty());
   EXPECT_EQ(system.recent_dead_letters().size(), 2U);
   EXPECT_TRUE(system.ledger().is_balanced());
 }
