@@ -106,7 +106,9 @@ class [[nodiscard]] Send {
   /// One that has ended.
   explicit Send(base::Outcome outcome) : outcome_(outcome) {}
   ~Send();
-  Send(Send&& other) noexcept = default;
+  Send(Send&& other) noexcept
+      : waiting_(std::move(other.waiting_)),
+        outcome_(std::exchange(other.outcome_, base::Outcome::cancelled)) {}
   Send& operator=(Send&&) = delete;
 
   [[nodiscard]] bool await_ready() const { return false; }
