@@ -12,7 +12,6 @@
 
 namespace troupe::node {
 
-
 /// A node that leaves sends its clients on; see docs/wire-protocol.md. In a failure before its
 /// goodbye, this number stands for all requests that have no answer yet.
 inline constexpr std::uint64_t all_unanswered_requests = 0;
@@ -28,7 +27,6 @@ inline constexpr std::uint64_t all_unanswered_requests = 0;
   return error.kind == actors::AskError::Kind::not_run &&
          error.outcome == base::Outcome::node_lost && error.code == base::Errc::closed;
 }
-
 
 /// The last attempt of an ask to a name, which has failed.
 struct FailedAttempt {
@@ -56,7 +54,6 @@ struct FailedAttempt {
   const bool is_safe = error.kind == Fate::not_run || last.may_run_twice;
   return is_lost && is_safe && pause < last.time_left ? std::optional{pause} : std::nullopt;
 }
-
 
 /// The last attempt of a client's request to a batch, or to another service of the cluster.
 struct FailedRequest {

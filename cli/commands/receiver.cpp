@@ -68,7 +68,7 @@ Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& a
 }
 
 Checked<base::CompactValue> encode_for(const Receiver& receiver, const Value& payload,
-                                   const char* todo) {
+                                       const char* todo) {
   if (!receiver.is_described) {
     return encode_compact(payload);
   }

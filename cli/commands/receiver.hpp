@@ -27,7 +27,7 @@ struct Receiver {
                                             const std::string& message);
 /// Checks the payload if the receiver is described. `todo` is the advice for one that does not fit.
 [[nodiscard]] Checked<base::CompactValue> encode_for(const Receiver& receiver, const Value& payload,
-                                                 const char* todo);
+                                                     const char* todo);
 
 /// Fails with usage if the options contradict each other.
 [[nodiscard]] Checked<void> check_input_options(const InputOptions& options);

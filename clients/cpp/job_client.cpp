@@ -13,8 +13,8 @@ namespace {
 struct ConnectionOfJobs {
   explicit ConnectionOfJobs(const actors::detail::ClusterAccess& access)
       : session(open_session(DialerOptions{parse_servers(access.server).value(), access.cluster,
-                                            access.keys, "job", true},
-                              {})) {}
+                                           access.keys, "job", true},
+                             {})) {}
   /// Ends the calls of handlers that still wait.
   ~ConnectionOfJobs() { session.connection->close(); }
   ConnectionOfJobs(const ConnectionOfJobs&) = delete;

@@ -187,13 +187,15 @@ void add_store(Families& to, const MetricsSnapshot& from) {
 
 void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
   using Figures = actors::KindFigures;
-  const auto label = [](actors::KindId id) { return Label{"kind", std::string{actors::kind_name(id)}}; };
+  const auto label = [](actors::KindId id) {
+    return Label{"kind", std::string{actors::kind_name(id)}};
+  };
   const auto by_kind = [&](auto figure_of) {
     for (const auto& [kind, figures] : kinds) {
       to.value(std::invoke(figure_of, figures), {label(kind)});
     }
   };
-  const auto by_reason = [&](Figures::ByOutcome Figures::*counts) {
+  const auto by_reason = [&](Figures::ByOutcome Figures::* counts) {
     for (const auto& [kind, figures] : kinds) {
       for (std::uint8_t i = 1; i < base::outcome_count; ++i) {
         const std::string reason{base::to_string(static_cast<base::Outcome>(i))};
@@ -280,10 +282,12 @@ void add_work(Families& to, const MetricsSnapshot& from) {
   by_pool([&](auto& of) { return of.jobs_in(JobState::scheduled) + marked(of).scheduled; });
   to.gauge("troupe_work_blocked", "Jobs that wait for other batches.");
   by_pool([&](auto& of) {
-    return of.jobs_in(JobState::blocked) + of.jobs_in(JobState::behind_failure) + marked(of).blocked;
+    return of.jobs_in(JobState::blocked) + of.jobs_in(JobState::behind_failure) +
+           marked(of).blocked;
   });
   to.gauge("troupe_work_behind_failure", "Blocked jobs that cannot begin until an operator acts.");
-  by_pool([&](auto& of) { return of.jobs_in(JobState::behind_failure) + marked(of).behind_failure; });
+  by_pool(
+      [&](auto& of) { return of.jobs_in(JobState::behind_failure) + marked(of).behind_failure; });
   to.gauge("troupe_work_failed", "Stored jobs that have failed for good, and are not accepted.");
   by_pool([&](auto& of) { return marked(of).failed; });
   to.gauge("troupe_pool_paused", "1 for each pool or pattern that an operator has paused.");
@@ -327,7 +331,7 @@ void add_work(Families& to, const MetricsSnapshot& from) {
 
 /// These series exist only while there is something to tell.
 void add_troubles(Families& to, const MetricsSnapshot& from) {
-  const auto by_receiver = [&](base::Duration SilenceFigures::*time) {
+  const auto by_receiver = [&](base::Duration SilenceFigures::* time) {
     for (const auto& [pool, figures] : from.silences) {
       to.value(figures.*time, {{"receiver", base::escaped(pool)}});
     }
