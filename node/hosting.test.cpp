@@ -10,10 +10,11 @@ using HostingTest = WithHosting;
 TEST_F(HostingTest, TellsTheStatusOfAName) {
   EXPECT_FALSE(hosting.status("nobody"));
   for (const char* name : {"solo", "job/1"}) {
-    EXPECT_EQ(hosting.status(name).value().state, "asleep");
+    const auto status = [&] { return hosting.status(name).value_or({}); };
+    EXPECT_EQ(status().state, "asleep");
     ASSERT_EQ(add(name), 1);
-    EXPECT_EQ(hosting.status(name).value().state, "running");
-    EXPECT_EQ(hosting.name_of({hosting.status(name).value().actor}), name);
+    EXPECT_EQ(status().state, "running");
+    EXPECT_EQ(hosting.name_of({status().actor}), name);
   }
 }
 

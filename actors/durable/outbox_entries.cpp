@@ -212,7 +212,7 @@ void OutboxEntries::remove(OutboxItem& item, std::optional<WorkOutcome> outcome)
     }
   }
   if (outcome) {
-    item.ticket.end(*outcome);
+    item.ticket.end(outcome);
   }
   unsaved_[item.entry.key()] = {};
   if (item.is_large()) {

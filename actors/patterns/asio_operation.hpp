@@ -275,13 +275,12 @@ class AsioInitiator {
     };
     // Shared, because it may only be movable.
     auto shared = std::make_shared<decltype(launch)>(std::move(launch));
-    auto start = [=, shared = std::move(shared)](Completion completion) mutable {
+    auto start = [=, shared = std::move(shared)](const Completion& completion) mutable {
       if constexpr (std::is_same_v<decltype(executor), InHandler>) {
         begin(*shared, completion);
       } else {
-        Library::post(executor, [held = std::move(completion), moved = std::move(shared)] {
-          begin(*moved, held);
-        });
+        Library::post(executor,
+                      [held = completion, moved = std::move(shared)] { begin(*moved, held); });
       }
     };
     return {std::move(start), token.kept()};

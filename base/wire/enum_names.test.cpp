@@ -32,7 +32,9 @@ std::string numbered(std::string_view text) {
   };
   std::string result = text_of(with_enum_numbers(structs, type, json::encode_untyped(given)));
   auto encoded = json::encode_compact(structs, type, given);
-  EXPECT_EQ(encoded.ok() ? text_of(std::move(*encoded).full()) : encoded.error().context, result);
+  const std::string text =
+      encoded.ok() ? text_of(std::move(encoded).value().full()) : encoded.error().context;
+  EXPECT_EQ(text, result);
   return result;
 }
 

@@ -89,7 +89,7 @@ Problem BatchAsker::problem_of(const clients::Answer& answer) const {
   if (answer.unsent) {
     return problem_of_connection(*answer.unsent, servers);
   }
-  const Failure& failure = *answer.error;
+  const Failure failure = answer.error.value_or(Failure{});
   if (failure.kind == FailureKind::refusal) {
     return problem_of_batch_refusal(failure, subject_);
   }

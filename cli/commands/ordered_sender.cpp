@@ -78,8 +78,9 @@ base::Result<base::Duration> OrderedSender::send_round(std::vector<Queue>& queue
     }
   }
   auto answers = context_.cluster.request_all(requests);
-  if (std::ranges::all_of(answers, [](const auto& one) { return one.unsent.has_value(); })) {
-    return *answers.back().unsent;
+  const auto is_unsent = [](const auto& one) { return one.unsent.has_value(); };
+  if (const auto last = answers.back().unsent; last && std::ranges::all_of(answers, is_unsent)) {
+    return *last;
   }
   for (clients::Answer& one : answers) {
     if (one.unsent) {  // a node has answered others, so it is worth a repeat

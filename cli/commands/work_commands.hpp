@@ -49,11 +49,15 @@ inline constexpr std::uint64_t work_rows_in_table = 20;
 
 /// Asks the control service with these two times.
 template <class Message>
-[[nodiscard]] Checked<typename Message::Reply> ask_work(const Context& context, Message message) {
+[[nodiscard]] Checked<typename Message::Reply> ask_work(const Context& context,
+                                                        const Message& message) {
   if constexpr (requires { message.wait_ms; }) {
-    message.wait_ms = work_wait_ms(context);
+    Message timed = message;
+    timed.wait_ms = work_wait_ms(context);
+    return ask_control(work_asking(context), timed);
+  } else {
+    return ask_control(work_asking(context), message);
   }
-  return ask_control(work_asking(context), message);
 }
 
 /// The time may lack its zone, which is then UTC, its seconds, or its time of day.

@@ -120,7 +120,8 @@ void Stage::find_moving_other() {
 
 void Stage::find_crowd() {
   const node::Hosting& wanted = world.node(other_node).core().hosting();
-  for (int key = 1; key == 1 || wanted.status(other_name).value().actor == 0; ++key) {
+  const auto is_there = [](const auto& status) { return status && status->actor != 0; };
+  for (int key = 1; key == 1 || !is_there(wanted.status(other_name)); ++key) {
     other_name = "other/" + std::to_string(key);
     other = find(other_name);
     in(other, nothing);

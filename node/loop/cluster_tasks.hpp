@@ -83,14 +83,14 @@ class ClusterTasks {
   template <class Value, class Function, class... Arguments>
   Task<base::Result<Value>> ask(Function function, Arguments... arguments) {
     const Signal has_come{*this};
-    const auto result = std::make_shared<std::optional<base::Result<Value>>>();
+    const auto result = std::make_shared<base::Result<Value>>(base::Error{});
     std::invoke(function, std::move(arguments)...,
                 loop_.posting([result, has_come](base::Result<Value> given) {
-                  result->emplace(std::move(given));
+                  *result = std::move(given);
                   has_come.raise();
                 }));
     co_await has_come.wait();
-    co_return std::move(**result);
+    co_return std::move(*result);
   }
   /// Is raised when the actor and its children have no work by these terms, or when it has ended.
   [[nodiscard]] Signal quiet(base::ActorId actor, const actors::DrainTerms& terms);

@@ -238,6 +238,7 @@ std::vector<StateStore::Due> list_due_states(PostgresConnection& connection,
                                              const StateStore::DueQuery& query) {
   const PostgresRows rows = connection.run(list_due_rows, parameters_of(query));
   std::vector<StateStore::Due> page;
+  page.reserve(static_cast<std::size_t>(rows.size()));
   for (int i = 0; i < rows.size(); ++i) {
     page.push_back({rows.time(i, 0), rows.text(i, 1)});
   }

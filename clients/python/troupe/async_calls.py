@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncIterable
 from functools import partial
-from typing import Any, Self
+from typing import Self
 
 from troupe import batches, protocol, schedules
 from troupe.arguments import DEFAULT_TIMEOUT, deadline_after
