@@ -78,7 +78,8 @@ export interface ListReply { names: Array<NameRow>; next: string; total: number;
 export interface LostNode { name: string; address: string; since: string; }
 export interface MemberRow {
   name: string; state: string; address: string; actors: number; messages_per_second: number; mailbox_messages: number;
-  uptime_ms: number; conditions: Array<Condition>; version: string; workers: number; weight: number;
+  uptime_ms: number; conditions: Array<Condition>; version: string; labels: Array<string>; workers: number;
+  weight: number;
 }
 export interface MessageRow { name: string; reply: string; once: string; }
 export interface NameRow { name: string; kind: string; node: string; actor: number; state: string; }
