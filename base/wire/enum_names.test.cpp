@@ -32,9 +32,9 @@ std::string numbered(std::string_view text) {
   };
   std::string result = text_of(with_enum_numbers(structs, type, json::encode_untyped(given)));
   auto encoded = json::encode_compact(structs, type, given);
-  const std::string text =
+  const std::string compact =
       encoded.ok() ? text_of(std::move(encoded).value().full()) : encoded.error().context;
-  EXPECT_EQ(text, result);
+  EXPECT_EQ(compact, result);
   return result;
 }
 
