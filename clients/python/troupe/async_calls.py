@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncIterable
 from functools import partial
-from typing import Self
+from typing import Any, Self
 
 from troupe import batches, protocol, schedules
 from troupe.arguments import DEFAULT_TIMEOUT, deadline_after
@@ -45,6 +45,12 @@ class AsyncCalls(CallsBase):
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
+    async def send(
+        self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
+    ) -> None:
+        """Sends a message, and returns when it is in the actor's mailbox."""
+        await self._ask(protocol.OFFER, actor, message, fields, timeout)
+
     async def subscribe(
         self, topic: str, timeout: float = DEFAULT_TIMEOUT
     ) -> AsyncPages[Published | Missed]:
@@ -54,6 +60,13 @@ class AsyncCalls(CallsBase):
         # It shares the connection of asks, and close() ends its loop without an error.
         runner = AsyncRunner(self._exchanges.main, caller=self._caller)
         return AsyncPages(read_by(runner.run, listener.read), after)
+
+    async def publish(
+        self, topic: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
+    ) -> None:
+        """Sends a message to a topic's subscribers. Raises Mistyped if a value does not fit."""
+        publication = protocol.publication(topic, message, fields)
+        await self._ask(protocol.REQUEST, protocol.CONTROL, "Publish", publication, timeout)
 
     @taking(BatchOrder)
     async def submit(self, order: BatchOrder) -> AsyncBatch:
@@ -90,8 +103,6 @@ class AsyncCalls(CallsBase):
         return AsyncPages(read_by(self._runner.run, partial(read_states, pattern)), "")
 
     ask = awaited(Calls.ask)
-    send = awaited(Calls.send)
-    publish = awaited(Calls.publish)
     logs = awaited(Calls.logs)
     cancel_batches = awaited(Calls.cancel_batches)
     set_schedule = awaited(Calls.set_schedule)

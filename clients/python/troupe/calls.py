@@ -121,7 +121,7 @@ class Calls(CallsBase):
         self, actor: str, message: str, fields: Any = None, timeout: float = DEFAULT_TIMEOUT
     ) -> None:
         """Sends a message, and returns when it is in the actor's mailbox."""
-        return self._ask(protocol.OFFER, actor, message, fields, timeout)
+        self._ask(protocol.OFFER, actor, message, fields, timeout)
 
     def subscribe(
         self, topic: str, timeout: float = DEFAULT_TIMEOUT
@@ -138,7 +138,7 @@ class Calls(CallsBase):
     ) -> None:
         """Sends a message to a topic's subscribers. Raises Mistyped if a value does not fit."""
         publication = protocol.publication(topic, message, fields)
-        return self._ask(protocol.REQUEST, protocol.CONTROL, "Publish", publication, timeout)
+        self._ask(protocol.REQUEST, protocol.CONTROL, "Publish", publication, timeout)
 
     @taking(BatchOrder)
     def submit(self, order: BatchOrder) -> Batch:
