@@ -15,7 +15,7 @@ OBVIOUS = set(
 PASSAGES = {
     "actors/state/attempt_log.cpp": (r'\{"succeeded".*?\}', "history.md"),
     "actors/state/delivery.hpp": (r'\{"refused".*?\}', "workers.md"),
-    "base/outcome.hpp": (r"case Outcome::.*?;", "guarantees.md"),
+    "base/outcome.hpp": (r"outcome_count> names\{.*?\}", "guarantees.md"),
     "cli/commands/work_text.cpp": (r"std::string batch_state\(.*?\n\}", "glossary.md"),
     "node/control/why.cpp": (r'\bis\(".*?"', "metrics.md"),
     "node/monitoring/pool_health.cpp": (r"health_worst_first\{.*?\}", "metrics.md"),
