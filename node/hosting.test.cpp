@@ -10,7 +10,7 @@ using HostingTest = WithHosting;
 TEST_F(HostingTest, TellsTheStatusOfAName) {
   EXPECT_FALSE(hosting.status("nobody"));
   for (const char* name : {"solo", "job/1"}) {
-    const auto status = [&] { return hosting.status(name).value_or({}); };
+    const auto status = [&] { return hosting.status(name).value_or(control::NameRow{}); };
     EXPECT_EQ(status().state, "asleep");
     ASSERT_EQ(add(name), 1);
     EXPECT_EQ(status().state, "running");
