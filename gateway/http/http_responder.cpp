@@ -1,8 +1,8 @@
 #include "gateway/http/http_responder.hpp"
 
-#include <fmt/chrono.h>
-
 #include <boost/beast/http/status.hpp>
+#include <chrono>
+#include <format>
 #include <utility>
 
 #include "gateway/http/http_socket.hpp"
@@ -40,7 +40,8 @@ void HttpResponder::add_header(std::string& head, std::string_view name, std::st
 std::string HttpResponder::head_of(const HttpResponse& response, bool closes) {
   const auto now = static_cast<std::time_t>(base::wall_clock_ms() / 1000);
   if (std::exchange(date_seconds_, now) != now) {
-    date_ = fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(now));
+    date_ =
+        std::format("{:%a, %d %b %Y %T} GMT", std::chrono::sys_seconds{std::chrono::seconds{now}});
   }
   const auto reason = http::obsolete_reason(static_cast<http::status>(response.status));
   std::string head;
