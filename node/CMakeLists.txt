@@ -77,7 +77,7 @@ troupe_module(node
     migration/load_balancer.cpp migration/pinned_slots.cpp
     migration/rebalancer.cpp migration/offload_plan.cpp
     migration/failing_slots.cpp migration/last_mail.cpp
-    migration/mail_rule.cpp migration/slot_keeper.cpp
+    migration/mail_rule.cpp migration/open_handlers.cpp migration/slot_keeper.cpp
     monitoring/busy_sampler.cpp monitoring/job_watch.cpp monitoring/load_rates.cpp
     monitoring/metrics.cpp monitoring/node_watch.cpp
     monitoring/otlp_settings.cpp monitoring/otlp_verdict.cpp monitoring/pool_health.cpp

@@ -26,11 +26,7 @@ class OpenHandlers {
   }
 
   /// Waits until all have ended, or until the deadline.
-  Task<> wait(base::TimePoint deadline) const {
-    for (const auto ends = ends_; const auto& [name, end] : ends) {
-      co_await end.second.wait(deadline);
-    }
-  }
+  Task<> wait(base::TimePoint deadline) const;
   /// Those whose handlers have not ended. An actor whose thread is blocked is among them.
   [[nodiscard]] Actors busy_actors() {
     std::erase_if(ends_, [](const auto& each) { return each.second.second.is_raised(); });
