@@ -52,11 +52,6 @@ std::string names_in_brackets(const std::vector<std::string>& names) {
 /// Whether the program loses something if this message never reaches the actor with this name.
 bool is_loss(std::string_view name, const actors::MessageBlock& message, const void* context) {
   using actors::message_type;
-  // Deliveries and jobs are stored with their senders, which send them again. A watcher is told.
-  constexpr std::array of_runtime{
-      message_type<actors::StoredDelivery>.id, message_type<actors::UrgentDelivery>.id,
-      message_type<actors::JobOffer>.id, message_type<actors::RunStep>.id,
-      message_type<actors::TroupeNameWatch>.id};
   // Topics learn anew of their subscribers. Batches repeat their notes and news. They and schedules
   // find in their state what they were woken for.
   constexpr std::array of_services{message_type<actors::TopicRelayHere>.id,
@@ -66,9 +61,6 @@ bool is_loss(std::string_view name, const actors::MessageBlock& message, const v
                                    message_type<LookAtBatch>.id,
                                    message_type<WakeBatchReaders>.id,
                                    message_type<LookAtSchedule>.id};
-  const auto is_among = [&](const auto& ids) {
-    return std::ranges::find(ids, message.type_id) != ids.end();
-  };
   // Their clients learn that the request has not run, and ask again.
   if (message.reply() &&
       (name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix))) {
@@ -78,7 +70,10 @@ bool is_loss(std::string_view name, const actors::MessageBlock& message, const v
   if (actors::is_namesake(message, context)) {
     return true;
   }
-  return !is_among(of_runtime) && !(name.starts_with("system/") && is_among(of_services));
+  // Deliveries and jobs are stored with their senders, which send them again. A watcher is told.
+  return actors::work_message_name(message.type_id).empty() &&
+         message.type_id != message_type<actors::TroupeNameWatch>.id &&
+         !(name.starts_with("system/") && std::ranges::contains(of_services, message.type_id));
 }
 
 void add_debts(std::map<std::string, std::uint32_t>& cut_off, const ClientAsks::Debts& debts) {

@@ -34,6 +34,11 @@ template <class Message>
 struct MessageHoldsStoredReplyTo {
   MessageHoldsStoredReplyTo() = delete;  // Keep the StoredReplyTo in a field of TROUPE_STATE, and send its key instead: only its own actor can answer.
 };
+
+template <class Message>
+struct TroupeUsesThisName {
+  TroupeUsesThisName() = delete;  // Give the message another name in its TROUPE_MESSAGE: the runtime would take it for one of its own.
+};
 // clang-format on
 
 }  // namespace troupe::mistake
@@ -112,6 +117,16 @@ template <class A>
 constexpr bool check_public_members() {
   if constexpr (!HasPublicMembers<A>) {
     (void)mistake::MemberIsNotPublic<A>{};
+  }
+  return true;
+}
+
+template <class A, class M>
+constexpr bool check_name_is_free() {
+  constexpr std::string_view name = M::troupe_message_name();
+  if constexpr (name == "JobOffer" || name == "RunStep" ||
+                (StateOf::is_named<A> && (name == "StoredDelivery" || name == "UrgentDelivery"))) {
+    (void)mistake::TroupeUsesThisName<M>{};
   }
   return true;
 }

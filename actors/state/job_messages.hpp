@@ -213,4 +213,14 @@ struct RunStep {
   return "it ran longer than its time limit of " + base::exact_text(timeout);
 }
 
+/// The name of this message, if the runtime carries deliveries or jobs in it. Else it is empty.
+constexpr std::string_view work_message_name(std::uint32_t type_id) {
+  for (const std::string_view name : {"StoredDelivery", "UrgentDelivery", "JobOffer", "RunStep"}) {
+    if (base::fnv1a(name) == type_id) {
+      return name;
+    }
+  }
+  return {};
+}
+
 }  // namespace troupe::actors

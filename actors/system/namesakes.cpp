@@ -66,13 +66,6 @@ bool is_namesake_of(const MessageBlock& message, const void* context, FieldNames
   return !decoded.ok() || is_blank(decoded.value());
 }
 
-std::string_view reserved_name_of(std::uint32_t type_id) {
-  return type_id == message_type<JobOffer>.id         ? JobOffer::troupe_message_name()
-         : type_id == message_type<RunStep>.id        ? RunStep::troupe_message_name()
-         : type_id == message_type<StoredDelivery>.id ? StoredDelivery::troupe_message_name()
-                                                      : UrgentDelivery::troupe_message_name();
-}
-
 }  // namespace
 
 bool is_namesake(const MessageBlock& message, const void* context) {
@@ -83,7 +76,7 @@ bool is_namesake(const MessageBlock& message, const void* context) {
 }
 
 std::string advice_for_namesake(const MessageBlock& message) {
-  return "Troupe uses the name '" + std::string{reserved_name_of(message.type_id)} +
+  return "Troupe uses the name '" + std::string{work_message_name(message.type_id)} +
          "' itself: give your message another name";
 }
 

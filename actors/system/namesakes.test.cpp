@@ -39,11 +39,11 @@ struct Parcel {
   TROUPE_MESSAGE(Parcel, is_idempotent)
 };
 
+/// A class that lists the namesakes does not compile, but a sender can still name them.
 class Board : public Actor {
  public:
-  using Protocol = actors::Protocol<JobOffer, RunStep>;
-  void on(const JobOffer& /*unused*/) {}
-  void on(const RunStep& /*unused*/) {}
+  using Protocol = actors::Protocol<Parcel>;
+  void on(const Parcel& /*unused*/) {}
 };
 
 class Courier : public Actor {
@@ -59,9 +59,8 @@ class Courier : public Actor {
 
 class Depot : public Actor {
  public:
-  using Protocol = actors::Protocol<StoredDelivery, UrgentDelivery>;
-  void on(const StoredDelivery& /*unused*/) { ++parcels; }
-  void on(const UrgentDelivery& /*unused*/) { ++parcels; }
+  using Protocol = actors::Protocol<Parcel>;
+  void on(const Parcel& /*unused*/) { ++parcels; }
   int parcels = 0;
   TROUPE_STATE(parcels)
 };
@@ -76,7 +75,7 @@ class NamesakeOfAJobMessage : public testing::SteppedTest {
   /// As it comes from this process, from another node, and from a client.
   template <class M, class A = Board>
   void expect_refusals(const std::string& name) {
-    const ActorRef<A> board = spawn<A>({});
+    const ActorRef<Protocol<M>> board{AnyRef{spawn<A>({})}};
     const std::string advice = "Troupe uses the name '" + name + "' itself";
     auto asked = board.ask(M{}, 1min);
     EXPECT_EQ(board.tell(M{}), base::Outcome::accepted);
@@ -148,7 +147,7 @@ TEST_F(NamesakeOfAJobMessage, GetsNoneOfTheRuntimesDeliveriesIntoItsHandler) {
 
 TEST_F(NamesakeOfAJobMessage, IsADeadLetterIfItsActorEndsFirst) {
   int handled = 0;
-  const ActorRef<Board> board = spawn<Board>({});
+  const ActorRef<Protocol<JobOffer>> board{AnyRef{spawn<Board>({})}};
   const ActorRef<Courier> courier = spawn<Courier>({}, &handled);
   run();
   system.stop(board);

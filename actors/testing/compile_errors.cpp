@@ -179,6 +179,20 @@ struct Helper : Actor {
 template void spawn<Helper>(ActorSystem&);
 #endif
 
+#ifdef NAME_OF_THE_RUNTIME
+// error: TroupeUsesThisName JobOffer
+namespace board {
+struct JobOffer {
+  TROUPE_MESSAGE(JobOffer)
+};
+struct Board : Actor {
+  using Protocol = actors::Protocol<JobOffer>;
+  void on(const JobOffer&) {}
+};
+}  // namespace board
+template void spawn<board::Board>(ActorSystem&);
+#endif
+
 #ifdef ONCE_NEEDS_STATE
 // error: OnceNeedsState Transfer Protocol<Transfer> Account
 struct Transfer {

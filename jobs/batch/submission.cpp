@@ -314,12 +314,8 @@ void check_first_part(const control::SubmitBatch& part) {
       part.to.starts_with("system/")) {
     refuse_part("`to` names a pool: 1 to 255 bytes that do not begin with system/");
   }
-  const std::uint32_t type = base::fnv1a(part.message);
   // A worker would take these as coming from the runtime.
-  const bool is_reserved = type == actors::message_type<actors::StoredDelivery>.id ||
-                           type == actors::message_type<actors::UrgentDelivery>.id ||
-                           type == actors::message_type<actors::JobOffer>.id ||
-                           type == actors::message_type<actors::RunStep>.id;
+  const bool is_reserved = !actors::work_message_name(base::fnv1a(part.message)).empty();
   if (part.message.empty() || part.message.size() > base::record_name_bytes_max || is_reserved) {
     refuse_part("`message` is the name of a message of your program, such as Render");
   }

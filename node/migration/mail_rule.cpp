@@ -1,11 +1,9 @@
 #include "node/migration/mail_rule.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "actors/message/topic_label.hpp"
-#include "actors/state/delivery.hpp"
 #include "actors/state/job_messages.hpp"
 #include "actors/system/name_watch.hpp"
 #include "base/check.hpp"
@@ -23,13 +21,9 @@ void MailPass::add(const MailPass& other) {
 }
 
 std::optional<std::uint64_t> sender_of_mail(const actors::MessageBlock& message) {
-  // Their senders have stored these, and send them again after the restart.
-  constexpr std::array stored{actors::message_type<actors::StoredDelivery>.id,
-                              actors::message_type<actors::UrgentDelivery>.id,
-                              actors::message_type<actors::JobOffer>.id,
-                              actors::message_type<actors::RunStep>.id};
+  // Deliveries and jobs are stored with their senders, which send them again after the restart.
   if (actors::Activation::is_from_timer(message) || actors::is_name_watch(message) ||
-      std::ranges::find(stored, message.type_id) != stored.end()) {
+      !actors::work_message_name(message.type_id).empty()) {
     return std::nullopt;
   }
   const bool is_published =
