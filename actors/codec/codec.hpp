@@ -79,6 +79,9 @@ struct FieldsView {
   [[nodiscard]] auto troupe_fields() const {
     return [this](auto&& take) -> decltype(auto) { return FieldList<T>::visit(object, take); };
   }
+  auto visit_constant(auto take) const {
+    return FieldList<T>::visit(static_cast<const T*>(object), take);
+  }
 };
 
 /// "Box" for "lib::Box<std::string>", as TROUPE_MESSAGE would name it.

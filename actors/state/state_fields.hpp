@@ -258,6 +258,12 @@ struct StateOf {
   template <class A>
   using TypesOf = decltype(Listed<A>::visit(std::declval<A&>(), base::detail::ListQualifiedTypes{}));
 
+  template <class A>
+  static constexpr bool has_mutable_field() {
+    return decltype(Listed<A>::visit(std::declval<const A&>(), FindMutable{}))::value ||
+           holds_mutable(TypesOf<A>{});
+  }
+
   template <class Class>
   static constexpr std::span<const base::FormerField> former_fields_in() {
     if constexpr (requires { std::span<const base::FormerField>{Class::former_fields}; }) {

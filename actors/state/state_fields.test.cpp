@@ -2,8 +2,20 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/codec/codec.hpp"
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
+
+namespace library {
+struct Cached {
+  mutable int hits = 0;
+};
+struct Fixed {
+  int size = 0;
+};
+}  // namespace library
+TROUPE_FIELDS(library::Cached, hits)
+TROUPE_FIELDS(library::Fixed, size)
 
 namespace troupe::actors {
 namespace {
@@ -67,6 +79,49 @@ TEST(StateFields, IncludeThoseOfBaseClassesThroughAnUpgradeAndBack) {
   EXPECT_EQ(count_in_new_life<Meter>(store), (Counts{2, 2, 1, 1}));
   EXPECT_EQ(count_in_new_life<FlatMeter>(store), (Counts{3, 3}));
   EXPECT_EQ(count_in_new_life<Meter>(store), (Counts{4, 4, 2, 2}));
+}
+
+struct Visits {
+  mutable int count = 0;
+  std::vector<Visits> parts;
+  TROUPE_MESSAGE(Visits, count, parts)
+};
+struct MutableField : Actor {
+  using Protocol = actors::Protocol<Count>;
+  Counts on(const Count&) const { return {++seen}; }
+  mutable int seen = 0;
+  TROUPE_STATE(seen)
+};
+struct MutableInside : Actor {
+  using Protocol = actors::Protocol<Count>;
+  Counts on(const Count&) const { return {++pages.at(0).count}; }
+  std::vector<Visits> pages{1};
+  TROUPE_STATE(pages)
+};
+struct MutableOfBase : MutableField {
+  int other = 0;
+  TROUPE_STATE(other)
+};
+static_assert(detail::StateOf::has_mutable_field<MutableOfBase>());
+static_assert(!detail::StateOf::has_mutable_field<Meter>());
+static_assert(detail::holds_mutable(base::detail::TypeList<std::optional<library::Cached>>{}));
+static_assert(!detail::holds_mutable(base::detail::TypeList<library::Fixed, Count, std::string>{}));
+
+template <class A>
+void expect_a_save_before_the_reply() {
+  troupe::testing::MemoryStore store;
+  troupe::testing::TestSystem system;
+  system.host<A>("a", {.store = &store});
+  for (int count = 1; count <= 3; ++count) {
+    EXPECT_EQ(system.ask(system.find<A>("a"), Count{}).value(), Counts{count});
+    troupe::testing::MemoryStore after_a_kill = store;
+    EXPECT_EQ(count_in_new_life<A>(after_a_kill), Counts{count + 1});
+  }
+}
+
+TEST(StateFields, AreStoredIfAConstantHandlerChangesAMutableOne) {
+  expect_a_save_before_the_reply<MutableField>();
+  expect_a_save_before_the_reply<MutableInside>();
 }
 
 struct Tally : Actor {

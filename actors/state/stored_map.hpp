@@ -57,9 +57,9 @@ class AnyStoredMap {
 ///   troupe::StoredMap<std::string, std::int64_t> stock_;
 ///   TROUPE_STATE(stock_)
 ///
-/// It has the interface of std::map, but its iterators only read. Change a value through
-/// operator[], at() or insert_or_assign(), and do not keep the reference beyond the handler or a
-/// co_await.
+/// It has the interface of std::map, but its iterators only read. Change a value, also its
+/// `mutable` fields, through operator[], at() or insert_or_assign() of a map that is not constant.
+/// Do not keep the reference beyond the handler or a co_await.
 ///
 /// - Keys are texts of up to 1,024 bytes, integers, enums, durations or times. A time that is NaN,
 ///   or that a double cannot hold, fails the handler.

@@ -113,6 +113,34 @@ constexpr bool is_opaque() {
   }
 }
 
+/// Visits the fields of a constant object. One that it gets for writing is `mutable`.
+struct FindMutable {
+  template <class... T>
+  std::bool_constant<!(std::is_const_v<std::remove_reference_t<T>> && ...)> operator()(
+      T&&...) const {
+    return {};
+  }
+};
+
+/// Whether a constant handler can change a listed field of a struct in these types.
+template <class... Outer, class... T>
+constexpr bool holds_mutable(base::detail::TypeList<T...>) {
+  [[maybe_unused]] const auto holds = []<class U>(std::type_identity<U>) {
+    bool is_found = false;
+    if constexpr (requires(const U& view) { view.visit_constant(FindMutable{}); }) {
+      is_found = decltype(std::declval<U>().visit_constant(FindMutable{}))::value;
+    } else if constexpr (base::Message<U> && !base::HasCodec<U>) {
+      using Fields = base::detail::MessageFields<U>;
+      is_found = decltype(Fields::visit(std::declval<const U&>(), FindMutable{}))::value;
+    }
+    if constexpr (!(std::is_same_v<U, Outer> || ...)) {
+      is_found |= holds_mutable<U, Outer...>(decltype(inner_types<U>()){});
+    }
+    return is_found;
+  };
+  return (holds(std::type_identity<std::remove_const_t<T>>{}) || ...);
+}
+
 using FormerFields = std::vector<base::FormerField>;
 
 template <class... Structs>
