@@ -326,6 +326,23 @@ TEST(ACopy, StaysOutsideIfItsSeedsUseTheOriginal) {
       << both.world.node("s1").health().reason;
 }
 
+TEST(ACopy, IsNotSuspectedIfTheStoreAnswersLate) {
+  Staging both{seed(1)};
+  both.start("p1");
+  both.world.names().cut_off = {"p2"};
+  both.start("p2", {"p1"});
+  both.world.run_for(5s);
+  both.world.names().cut_off.clear();
+  bool is_suspected = false;
+  EXPECT_TRUE(both.world.run_until(
+      [&] {
+        is_suspected |= complaint_of(both.world, "p2", "joining").contains("another copy");
+        return both.world.node("p2").is_ready();
+      },
+      10s));
+  EXPECT_FALSE(is_suspected);
+}
+
 TEST(ACopy, DoesNotKeepTheOriginalFromStarting) {
   Staging both{seed(1)};
   both.dump();

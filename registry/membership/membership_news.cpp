@@ -96,8 +96,8 @@ bool Membership::is_kept_out_by_copy(const Entry& entry) const {
 
 std::optional<base::NodeId> Membership::user_of_other_copy() const {
   for (const auto& [name, entry] : entries_) {
-    // By then, each node that runs on this store has renewed.
-    if (!ready_ && looks_.is_current && is_kept_out_by_copy(entry) &&
+    // By then, each node that runs on this store has renewed. But one late answer cannot show that.
+    if (!ready_ && looks_.is_current && is_kept_out_by_copy(entry) && !unjoined_.may_run(name) &&
         entry.offered_at < store_answered_at_ - 2 * options_.suspicion_max) {
       return entry.member.id;
     }
