@@ -57,9 +57,9 @@ class AnyStoredMap {
 ///   troupe::StoredMap<std::string, std::int64_t> stock_;
 ///   TROUPE_STATE(stock_)
 ///
-/// It has the interface of std::map, but its iterators only read. Change a value, also its
-/// `mutable` fields, through operator[], at() or insert_or_assign() of a map that is not constant.
-/// Do not keep the reference beyond the handler or a co_await.
+/// It has the interface of std::map, but its iterators only read. Change a value through
+/// operator[], at() or insert_or_assign(). Do not keep the reference beyond the handler or a
+/// co_await.
 ///
 /// - Keys are texts of up to 1,024 bytes, integers, enums, durations or times. A time that is NaN,
 ///   or that a double cannot hold, fails the handler.
@@ -232,6 +232,8 @@ class StoredMap final : public AnyStoredMap {
     return base::wire_decode(key, read) && key.at_end() ? encoded_key(read) : base::Bytes{};
   }
   [[nodiscard]] base::Bytes encode_item(std::string_view key) const override {
+    static_assert(!detail::holds_mutable(base::detail::TypeList<V>{}),
+                  "a StoredMap would not save a `mutable` field: remove that word, and use at()");
     const auto read = base::from_wire<K>(base::as_bytes(key));
     const auto item = read.ok() ? find(read.value()) : end();
     const bool is_there = item != end() && base::as_text(encoded_key(item->first)) == key;

@@ -193,6 +193,21 @@ struct Board : Actor {
 template void spawn<board::Board>(ActorSystem&);
 #endif
 
+#ifdef MUTABLE_FIELD_IN_A_STORED_MAP
+// error: StoredMap mutable remove
+struct Page {
+  mutable int visits = 0;
+  TROUPE_MESSAGE(Page, visits)
+};
+struct Site : Actor {
+  using Protocol = actors::Protocol<Get>;
+  std::int64_t on(const Get&) { return ++pages.begin()->second.at(0).visits; }
+  StoredMap<int, std::vector<Page>> pages;
+  TROUPE_STATE(pages)
+};
+template void spawn<Site>(ActorSystem&);
+#endif
+
 #ifdef ONCE_NEEDS_STATE
 // error: OnceNeedsState Transfer Protocol<Transfer> Account
 struct Transfer {
