@@ -261,7 +261,7 @@ struct StateOf {
   template <class A>
   static constexpr bool has_mutable_field() {
     return decltype(Listed<A>::visit(std::declval<const A&>(), FindMutable{}))::value ||
-           holds_mutable(TypesOf<A>{});
+           holds_mutable<true>(TypesOf<A>{});
   }
 
   template <class Class>

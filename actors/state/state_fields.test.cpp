@@ -13,9 +13,17 @@ struct Cached {
 struct Fixed {
   int size = 0;
 };
+struct Handle {
+  std::shared_ptr<int> count = std::make_shared<int>(0);
+};
 }  // namespace library
 TROUPE_FIELDS(library::Cached, hits)
 TROUPE_FIELDS(library::Fixed, size)
+template <>
+struct troupe::base::WireCodec<library::Handle> : troupe::EncodedAs<int> {
+  static int to(const library::Handle& handle) { return *handle.count; }
+  static library::Handle from(int count) { return {std::make_shared<int>(count)}; }
+};
 
 namespace troupe::actors {
 namespace {
@@ -98,14 +106,23 @@ struct MutableInside : Actor {
   std::vector<Visits> pages{1};
   TROUPE_STATE(pages)
 };
+struct BehindACodec : Actor {
+  using Protocol = actors::Protocol<Count>;
+  Counts on(const Count&) const { return {++*handles.at(0).count}; }
+  std::vector<library::Handle> handles{1};
+  TROUPE_STATE(handles)
+};
 struct MutableOfBase : MutableField {
   int other = 0;
   TROUPE_STATE(other)
 };
 static_assert(detail::StateOf::has_mutable_field<MutableOfBase>());
 static_assert(!detail::StateOf::has_mutable_field<Meter>());
-static_assert(detail::holds_mutable(base::detail::TypeList<std::optional<library::Cached>>{}));
-static_assert(!detail::holds_mutable(base::detail::TypeList<library::Fixed, Count, std::string>{}));
+using base::detail::TypeList;
+static_assert(detail::holds_mutable<false>(TypeList<std::optional<library::Cached>>{}));
+static_assert(!detail::holds_mutable<false>(TypeList<library::Handle>{}));
+static_assert(!detail::holds_mutable<true>(
+    TypeList<library::Fixed, Count, std::string, base::Duration, AnyRef>{}));
 
 template <class A>
 void expect_a_save_before_the_reply() {
@@ -122,6 +139,7 @@ void expect_a_save_before_the_reply() {
 TEST(StateFields, AreStoredIfAConstantHandlerChangesAMutableOne) {
   expect_a_save_before_the_reply<MutableField>();
   expect_a_save_before_the_reply<MutableInside>();
+  expect_a_save_before_the_reply<BehindACodec>();
 }
 
 struct Tally : Actor {

@@ -232,7 +232,7 @@ class StoredMap final : public AnyStoredMap {
     return base::wire_decode(key, read) && key.at_end() ? encoded_key(read) : base::Bytes{};
   }
   [[nodiscard]] base::Bytes encode_item(std::string_view key) const override {
-    static_assert(!detail::holds_mutable(base::detail::TypeList<V>{}),
+    static_assert(!detail::holds_mutable<false>(base::detail::TypeList<V>{}),
                   "a StoredMap would not save a `mutable` field: remove that word, and use at()");
     const auto read = base::from_wire<K>(base::as_bytes(key));
     const auto item = read.ok() ? find(read.value()) : end();

@@ -122,11 +122,12 @@ struct FindMutable {
   }
 };
 
-/// Whether a constant handler can change a listed field of a struct in these types.
-template <class... Outer, class... T>
+/// Whether a constant handler can change a listed field of a struct in these types. What a user's
+/// codec writes may be `mutable` too, or lie behind a pointer, but no compiler can see that.
+template <bool suspects_codecs, class... Outer, class... T>
 constexpr bool holds_mutable(base::detail::TypeList<T...>) {
   [[maybe_unused]] const auto holds = []<class U>(std::type_identity<U>) {
-    bool is_found = false;
+    bool is_found = suspects_codecs && base::HasWireCodec<U> && !is_always_readable<U>();
     if constexpr (requires(const U& view) { view.visit_constant(FindMutable{}); }) {
       is_found = decltype(std::declval<U>().visit_constant(FindMutable{}))::value;
     } else if constexpr (base::Message<U> && !base::HasCodec<U>) {
@@ -134,7 +135,7 @@ constexpr bool holds_mutable(base::detail::TypeList<T...>) {
       is_found = decltype(Fields::visit(std::declval<const U&>(), FindMutable{}))::value;
     }
     if constexpr (!(std::is_same_v<U, Outer> || ...)) {
-      is_found |= holds_mutable<U, Outer...>(decltype(inner_types<U>()){});
+      is_found |= holds_mutable<suspects_codecs, U, Outer...>(decltype(inner_types<U>()){});
     }
     return is_found;
   };

@@ -317,7 +317,7 @@ void check_first_part(const control::SubmitBatch& part) {
   // A worker would take these as coming from the runtime.
   const bool is_reserved = !actors::work_message_name(base::fnv1a(part.message)).empty();
   if (part.message.empty() || part.message.size() > base::record_name_bytes_max || is_reserved) {
-    refuse_part("`message` is the name of a message of your program, such as Render");
+    refuse_part("`message` names a message of yours: 1 to 255 bytes, and no name that Troupe uses");
   }
   if (part.retention < std::chrono::seconds{1} || part.retention > std::chrono::years{10}) {
     refuse_part("the retention of a batch is from 1 s to 10 years");
