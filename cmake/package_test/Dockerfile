@@ -19,5 +19,5 @@ RUN cmake -S /user -B /build -DBANK=/user/bank.cpp && cmake --build /build
 RUN /build/user-test && test "$(/build/user --listen tcp://127.0.0.1:0)" = 42
 RUN python3 /user/bank.test.py /build/bank troupe
 WORKDIR /user
-RUN for page in docs/tutorial/*.md; do sh -exc "$(./shell_lines "$page" cmake)" || exit; done \
+RUN cmake -S examples/tutorial -B build/tutorial && cmake --build build/tutorial \
     && build/tutorial/bank-test && build/tutorial/wordcount --version
